@@ -1,0 +1,77 @@
+//! Runs the steps of one `grader class` invocation, from reading the download and the journal to
+//! writing the summary and the exports.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `full_score` | the maximum score that the tests give |
+//! | `without_runs` | loads the class, shows its questions, and begins repairs |
+//! | `messages` | tells the instructor what will be tested |
+//! | `output` | writes the rows, the summary and the exports |
+//! | `stages` | the stages of [`Invocation::grade`], in order |
+
+mod full_score;
+mod messages;
+mod output;
+mod stages;
+mod without_runs;
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use class_ledger::grade::Grade;
+use protocol::Catalogue;
+
+use crate::class::{DecidedClass, LoadedClass};
+use crate::examiner::Examiner;
+use crate::exit::Result;
+use crate::folders::ReportFolders;
+use crate::journal::Journal;
+use crate::redaction::PathRedactor;
+use crate::selection::RowSelection;
+use crate::signals::Interrupt;
+use crate::terminal::ProgressMode;
+pub use without_runs::{begin_repairs, load_class, show_questions};
+
+/// The context that one invocation of `grader class` needs to grade a loaded class.
+pub struct Invocation<'a> {
+    pub examiner: &'a dyn Examiner,
+    /// The test suites that `examiner` can run.
+    pub catalogue: &'a Catalogue,
+    pub folders: &'a ReportFolders,
+    pub interrupt: &'a Interrupt,
+    pub progress: ProgressMode,
+    /// Additional folders of the instructor's machine whose paths are removed from the students'
+    /// reports. The paths of the download and of the grades folder are always removed.
+    pub private_folders: Vec<PathBuf>,
+    /// The time at which the command started.
+    pub start: Instant,
+}
+
+impl Invocation<'_> {
+    /// Grades the submissions that have no grade yet, writes the summary, and returns the exit
+    /// code.
+    pub fn grade(&self, class: LoadedClass) -> Result<u8> {
+        Ok(self.decide(class)?.rescore()?.prepare_tests()?.run_tests()?.summarize()?.finish())
+    }
+}
+
+/// The data that each stage of [`Invocation::grade`] passes on to the next stage.
+struct Grading<'a> {
+    invocation: &'a Invocation<'a>,
+    class: DecidedClass,
+    journal: Journal,
+    redactor: PathRedactor,
+    selection: RowSelection,
+}
+
+impl Grading<'_> {
+    /// Returns whether tests may run. They may not if another version of the grader graded the
+    /// class.
+    fn can_run(&self) -> bool {
+        self.journal.other_grader().is_none()
+    }
+
+    fn selected_grades(&self) -> impl Iterator<Item = &Grade> {
+        self.class.decision.grades.iter().filter(|grade| self.selection.includes(grade))
+    }
+}

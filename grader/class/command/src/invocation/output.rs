@@ -1,0 +1,134 @@
+//! Writes the rows, the summary and the exports of a class that is being graded.
+
+use protocol::cut;
+use reports::Shard;
+use reports::class::{self, Class};
+use reports::terminal::Options;
+
+use super::Grading;
+use crate::class::DecidedClass;
+use crate::exit::{Result, WRITE_FAILED};
+use crate::export::Exports;
+use crate::publish::Publisher;
+use crate::terminal::{self, Screen};
+use crate::{former_rows, grace, summary};
+
+impl Grading<'_> {
+    /// Updates the rows that earlier invocations wrote. Returns the number of rows that have the
+    /// same test result as before, but a different score or different scoring settings.
+    pub(super) fn update_rows(&mut self) -> Result<u64> {
+        let Self { invocation, class, journal, redactor, .. } = self;
+        let publisher = Publisher { class, folders: invocation.folders, redactor };
+        let mut rescored = 0;
+        let mut less_late_rows = Vec::new();
+        for grade in &class.decision.grades {
+            let Some(old_entry) = journal.grades.get(&grade.row).cloned() else { continue };
+            let is_written = match grade.points {
+                Some(_) => publisher.publish(grade, None, journal)?,
+                None => publisher.rescore_outdated(grade, journal)?,
+            };
+            let Some(new_entry) = journal
+                .grades
+                .get(&grade.row)
+                .filter(|new_entry| is_written && new_entry.is_same_result(&old_entry))
+            else {
+                continue;
+            };
+            if new_entry.row.days_late < old_entry.row.days_late
+                && new_entry.row.score.points > old_entry.row.score.points
+            {
+                less_late_rows.push(grade.row.as_str());
+            }
+            // Compare the hashes of the settings only within one grader version, because another
+            // version computes a different hash for the same settings.
+            let has_other_settings = journal.other_grader().is_none()
+                && old_entry.marked.len() == new_entry.marked.len()
+                && old_entry.marked[..16] != new_entry.marked[..16];
+            rescored += u64::from(has_other_settings || new_entry.row.score != old_entry.row.score);
+        }
+        if !less_late_rows.is_empty() {
+            terminal::warn(&format!(
+                "the late penalty of these students is now lower, because a submission time or a \
+                 deadline has changed: {}",
+                cut(&less_late_rows.join(", "))
+            ));
+        }
+        Ok(rescored)
+    }
+
+    /// Writes each row that has a grade and meets one of these conditions:
+    ///
+    /// - The row is selected.
+    /// - The row was written before.
+    /// - The row is the only row of a student who has a submission. This covers the teammates of
+    ///   selected students.
+    ///
+    /// Returns `WRITE_FAILED` if a row could not be written.
+    pub(super) fn write_rows(&mut self) -> Option<u8> {
+        let Self { invocation, class, journal, redactor, selection } = self;
+        let publisher = Publisher { class, folders: invocation.folders, redactor };
+        let mut error_code = None;
+        for rows in class.decision.grades.chunk_by(|grade, next| grade.student == next.student) {
+            let is_only_submission = matches!(rows, [only] if only.has_package());
+            for grade in rows.iter().filter(|grade| grade.points.is_some()) {
+                let is_wanted = is_only_submission
+                    || selection.includes(grade)
+                    || journal.grades.get(&grade.row).is_some();
+                if let Some(Err(stop)) = is_wanted.then(|| publisher.publish(grade, None, journal))
+                {
+                    terminal::warn(&format!(
+                        "submission `{}` was not graded: {}",
+                        grade.row, stop.message
+                    ));
+                    error_code = Some(WRITE_FAILED);
+                }
+            }
+        }
+        error_code
+    }
+
+    /// Builds the summary of the class, and updates the folders of the rows that are gone.
+    pub(super) fn build_summary(&self) -> Result<Class> {
+        let Self { invocation, class, journal, redactor, .. } = self;
+        let folders = invocation.folders;
+        let summary = summary::build(&Publisher { class, folders, redactor }, &journal.grades)?;
+        let shown_ids = summary.submissions.iter().map(|row| &*row.id);
+        let row_ids = shown_ids.chain(class.decision.grades.iter().map(|grade| &*grade.row));
+        former_rows::update_folders(folders.folder(), &journal.grades, &row_ids.collect())?;
+        Ok(summary)
+    }
+
+    /// Writes and prints the summary of the class, and writes the exports. Returns `true` if an
+    /// export raised a question about the platform's gradebook that is still unanswered.
+    pub(super) fn write_summary(&mut self, summary: &mut Class) -> Result<bool> {
+        let folders = self.invocation.folders;
+        let DecidedClass { plan, state, decision, .. } = &mut self.class;
+        let importers = if plan.shard == Shard::ALL { &plan.exports[..] } else { &[] };
+        let exports = Exports::generate(importers, summary, folders, &state.facts, &state.answers);
+        if let Ok(exports) = &exports {
+            exports.put_under_review(summary);
+        }
+        state.answers.note_shared(decision.shared.clone());
+        state.answers.keep(&plan.out_folder)?;
+        summary::write(summary, folders, plan.html)?;
+        let options = Options { width: Screen::Stdout.width(), color: true };
+        let out = folders.folder().display();
+        let text = class::to_text(summary, options);
+        Screen::Stdout.print(&format!(
+            "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
+        ))?;
+        if let Some(message) = grace::describe_changes(plan, summary) {
+            terminal::warn(&message);
+        }
+        if let Some(message) = grace::describe_missing_earlier_labs(&state.term, summary) {
+            terminal::warn(&message);
+        }
+        let exports = exports?;
+        exports.write(folders, &mut state.facts)?;
+        if !plan.explain.is_empty() {
+            Screen::Stdout.print("\n")?;
+            summary::print_explanations(summary, &plan.explain)?;
+        }
+        Ok(exports.has_questions())
+    }
+}
