@@ -8,214 +8,24 @@
 //! A journal from another version of the grader can be opened, but no new test runs are added to
 //! it.
 
-use std::collections::BTreeMap;
+mod entry;
+mod params;
+
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use protocol::harmless;
-use reports::class::{Question, Row, Status};
-use reports::counts::SuiteCounts;
-use reports::terms::{COMPILER, difference, of_the_grader};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::graded_version::GradedVersion;
-use crate::stored_keys;
-use class_ledger::ledger::TestResult;
-
-/// The schema identifier of the current journal format.
-const SCHEMA: &str = "lab-class-journal/2";
-
-/// The schema identifier of the first journal format. In that format, lines have no test counts,
-/// and the reports are next to the journal file. When the grader continues such an old journal, it
-/// writes the new lines in the current format.
-const SCHEMA_1: &str = "lab-class-journal/1";
-
-/// Names of the settings that select the tests and their runs. They affect the class summary, so
-/// they must always equal the settings in the journal. The other settings matter only for new test
-/// runs, and may differ if another version of the grader created the journal.
-const SELECTION_SETTINGS: [&str; 6] =
-    ["suite", "test", "count", "explore", "clock", stored_keys::COURSE_TESTS_SETTING];
+pub use entry::{JournalEntry, RecordedGrades};
+pub use params::GradingParams;
+use params::{SCHEMA, SCHEMA_1};
 
 /// File name of the journal in the grades folder.
 pub const JOURNAL_FILE: &str = "journal.jsonl";
-
-/// The seed and the settings that a class is graded with. They are the first line of the journal.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct GradingParams {
-    /// The schema identifier of the journal, which is [`SCHEMA`] for a new journal.
-    pub schema: String,
-    /// The base seed of all test runs.
-    pub seed: u64,
-    /// All settings other than the seed that affect a test result, keyed by the name of the flag or
-    /// setting.
-    pub settings: BTreeMap<String, String>,
-    /// Whether these parameters have already been compared with an existing journal. If so, any
-    /// journal that is compared later must come from the same grader version as that first journal.
-    #[serde(skip)]
-    is_binding: bool,
-    /// Describes how the grader that created the journal differs from the running grader. `None` if
-    /// there is no difference.
-    #[serde(skip)]
-    other_grader: Option<String>,
-}
-
-/// One line of the journal. It contains the test result of one submission, and the summary row that
-/// was last written for that result.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct JournalEntry {
-    /// The content digest of the submission. An empty digest is a special marker that discards all
-    /// earlier test results of `account`.
-    pub(crate) digest: String,
-    /// The name under which the submission was uploaded (its account in the ledger). `None` in
-    /// lines written by grader version 1.2 or earlier.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) account: Option<String>,
-    /// Whether the entry only records a test result and is not displayed as a summary row.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_other: bool,
-    /// The pass and fail counts of each suite, from which the points are computed. Empty if the
-    /// tests were not run.
-    #[serde(default)]
-    pub(crate) counts: Vec<SuiteCounts>,
-    /// A one-line remark on how the submission was graded, such as a build error or a timeout. The
-    /// remark does not depend on the points.
-    pub(crate) cause: Option<String>,
-    /// The questions for the instructor that the test runs raised, including answered questions.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) questions: Vec<Question>,
-    /// See [`TestResult::dispute_key`].
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) dispute_key: Option<String>,
-    /// Whether the instructor's exceptions table has an exception for this student.
-    #[serde(default)]
-    pub(crate) is_exception: bool,
-    /// Whether the grader has checked that a zero score was not caused by a fault of the grading
-    /// machine. This is `false` in lines from grader versions that lack this check.
-    #[serde(default)]
-    pub(crate) is_verified: bool,
-    /// The time zone of the class. `None` if the class has no due date.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) time_zone: Option<String>,
-    /// The line in the row's reports that states which upload or commit was graded. `None` if
-    /// nothing was submitted.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) graded_version: Option<GradedVersion>,
-    /// A hash of the settings and other inputs from which the points and reports were generated. If
-    /// the hash changes, the points and reports are regenerated.
-    #[serde(default)]
-    pub(crate) marked: String,
-    pub(crate) row: Row,
-}
-
-impl JournalEntry {
-    /// Creates an entry for the submission with this `digest`, with the given `row` and no test
-    /// results.
-    pub(crate) fn new(account: &str, digest: &str, row: Row) -> Self {
-        Self {
-            digest: digest.to_owned(),
-            account: Some(account.to_owned()),
-            is_other: false,
-            counts: Vec::new(),
-            cause: None,
-            questions: Vec::new(),
-            dispute_key: None,
-            is_exception: false,
-            is_verified: true,
-            time_zone: None,
-            graded_version: None,
-            marked: String::new(),
-            row,
-        }
-    }
-
-    /// Returns whether the row has a submission. An upload that contains no package does not count
-    /// as a submission.
-    pub(crate) fn has_work(&self) -> bool {
-        self.row.status != Status::NoSubmission
-    }
-
-    /// Returns whether the score is a zero that a fault of the grading machine may have caused.
-    /// This means that `is_verified` is `false`, and that the submission failed to build, failed to
-    /// start or ran out of time before any test ran.
-    pub(crate) fn is_unverified_zero(&self) -> bool {
-        let row = &self.row;
-        let did_not_finish =
-            matches!(row.status, Status::DoesNotBuild | Status::NoTests | Status::OutOfTime);
-        !self.is_verified && did_not_finish && row.runs == 0 && row.score.points <= 0.0
-    }
-
-    /// Returns whether the points can be recomputed from this entry. Returns `false` if tests ran
-    /// but their counts are missing, because recomputing would then give zero points.
-    pub(crate) fn can_be_rescored(&self) -> bool {
-        !(self.row.status.has_report() && self.counts.is_empty())
-    }
-
-    /// Returns whether both entries come from the same test runs of the same submission.
-    pub(crate) fn is_same_result(&self, other: &Self) -> bool {
-        let time = |entry: &Self| entry.row.wall_s.to_bits();
-        self.account == other.account && self.digest == other.digest && time(self) == time(other)
-    }
-
-    pub(crate) fn to_test_result(&self) -> TestResult {
-        TestResult {
-            status: self.row.status,
-            counts: self.counts.clone(),
-            questions: self.questions.clone(),
-            dispute_key: self.dispute_key.clone(),
-        }
-    }
-}
-
-/// The current rows and test results of a class, as obtained by replaying its journal.
-#[derive(Debug, Default)]
-pub struct RecordedGrades {
-    /// The latest journal entry for each summary row, keyed by row ID.
-    rows: BTreeMap<String, Arc<JournalEntry>>,
-    /// The latest journal entry for each test result, keyed by account and then by submission
-    /// digest.
-    results: BTreeMap<String, BTreeMap<String, Arc<JournalEntry>>>,
-    pub(crate) is_version_1: bool,
-}
-
-impl RecordedGrades {
-    /// Returns the latest journal entry for the row `id`.
-    pub(crate) fn get(&self, id: &str) -> Option<&JournalEntry> {
-        self.rows.get(id).map(|entry| &**entry)
-    }
-
-    /// Returns the latest journal entry of every row, ordered by row ID.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = &JournalEntry> + Clone {
-        self.rows.values().map(|entry| &**entry)
-    }
-
-    pub(crate) fn result(&self, account: &str, digest: &str) -> Option<&JournalEntry> {
-        self.results.get(account)?.get(digest).map(|entry| &**entry)
-    }
-
-    pub(crate) fn results(&self) -> impl Iterator<Item = &JournalEntry> {
-        self.results.values().flat_map(BTreeMap::values).map(|entry| &**entry)
-    }
-
-    /// Updates the rows and results in memory with one journal entry.
-    pub(crate) fn insert(&mut self, entry: JournalEntry) {
-        let shared_entry = Arc::new(entry);
-        if let Some(account) = shared_entry.account.as_ref().filter(|account| !account.is_empty()) {
-            let results = self.results.entry(account.clone()).or_default();
-            if shared_entry.digest.is_empty() {
-                results.clear();
-            } else {
-                results.insert(shared_entry.digest.clone(), shared_entry.clone());
-            }
-        }
-        if !shared_entry.is_other {
-            self.rows.insert(shared_entry.row.id.clone(), shared_entry);
-        }
-    }
-}
 
 /// The journal file of a class, opened for appending.
 #[derive(Debug)]
@@ -227,80 +37,6 @@ pub struct Journal {
     pub(crate) grades: RecordedGrades,
     /// The seed and the settings that the class is graded with.
     params: GradingParams,
-}
-
-impl GradingParams {
-    /// Checks that grading of the class in `folder` can continue with the new parameters `params`.
-    /// `self` contains the parameters with which the class was graded so far. Copies the seed of
-    /// `self` to `params` unless `seed_given` is true. On a mismatch, the error message ends with
-    /// `advice`.
-    fn check_compatible(
-        &self,
-        params: &mut Self,
-        seed_given: bool,
-        folder: &Path,
-        advice: &str,
-    ) -> Result<()> {
-        let folder = folder.display();
-        // Ignore the compiler setting if only one of `self` and `params` has it. Installing or
-        // removing Rust does not affect a class that does not use Rust.
-        let mut earlier = self.clone();
-        if let Some(compiler) =
-            self.settings.get(COMPILER).or(params.settings.get(COMPILER)).cloned()
-        {
-            for settings in [&mut earlier.settings, &mut params.settings] {
-                settings.entry(COMPILER.to_owned()).or_insert_with(|| compiler.clone());
-            }
-        }
-        if !std::mem::replace(&mut params.is_binding, true) {
-            params.adopt_grader_of(&earlier);
-        }
-        if !seed_given {
-            params.seed = self.seed;
-        }
-        let reason = match difference(&earlier.settings, &params.settings) {
-            Some(reason) => reason,
-            None if self.seed != params.seed => {
-                format!("the seed was {}, but is now {}", self.seed, params.seed)
-            }
-            None => return Ok(()),
-        };
-        Err(Stop::usage(format!(
-            "the class in `{folder}` was graded with different settings: {reason}. {advice}"
-        )))
-    }
-
-    /// If `earlier` comes from a different grader, records the difference and adopts all settings
-    /// of `earlier` except those in `SELECTION_SETTINGS`.
-    fn adopt_grader_of(&mut self, earlier: &Self) {
-        self.other_grader = if earlier.schema == self.schema {
-            let [earlier_grader, current_grader] =
-                [earlier, self].map(|params| of_the_grader(&params.settings));
-            // Prefer the version number to a hash, because the version tells the instructor what to
-            // install.
-            let other_version = earlier_grader
-                .get("version")
-                .filter(|old| current_grader.get("version") != Some(old));
-            other_version
-                .map(|version| format!("version {version}"))
-                .or_else(|| difference(&earlier_grader, &current_grader))
-        } else {
-            Some(format!("the grading journal has the format `{}`", earlier.schema))
-        };
-        if self.other_grader.is_some() {
-            let mut current_settings =
-                std::mem::replace(&mut self.settings, earlier.settings.clone());
-            let selection = SELECTION_SETTINGS
-                .map(|key| (key.into(), current_settings.remove(key).unwrap_or_default()));
-            self.settings.extend(selection);
-            self.schema.clone_from(&earlier.schema);
-        }
-    }
-
-    /// Creates the parameters for a new journal from `seed` and `settings`.
-    pub fn new(seed: u64, settings: BTreeMap<String, String>) -> Self {
-        Self { schema: SCHEMA.to_owned(), seed, settings, is_binding: false, other_grader: None }
-    }
 }
 
 /// The parsed content of a journal file.
@@ -344,8 +80,8 @@ impl JournalContent {
                 ),
             ));
         }
-        let mut grades =
-            RecordedGrades { is_version_1: schema == SCHEMA_1, ..RecordedGrades::default() };
+        let mut grades = RecordedGrades::default();
+        grades.is_version_1 = schema == SCHEMA_1;
         for (number, line) in lines.enumerate() {
             grades.insert(
                 harmless::from_json(line, &["path"])
@@ -503,6 +239,8 @@ impl Journal {
 
 #[cfg(test)]
 mod tests {
+    use reports::class::Row;
+
     use super::*;
 
     fn sample_entry(id: &str, digest: &str) -> JournalEntry {
