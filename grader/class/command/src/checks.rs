@@ -172,6 +172,21 @@ pub(crate) fn check_late_rules(
     grades: &RecordedGrades,
     plan: &ClassPlan,
 ) -> Result<()> {
+    check_penalties_are_kept(decision, policy, ledger, grades)?;
+    check_any_time_is_known(decision, policy)?;
+    warn_about_exceptions(policy, plan);
+    warn_about_cancelled_marks(decision, policy);
+    Ok(())
+}
+
+/// Fails if a late penalty in the earlier `grades` would disappear without the instructor's
+/// request.
+fn check_penalties_are_kept(
+    decision: &Decision,
+    policy: &Policy,
+    ledger: &Ledger,
+    grades: &RecordedGrades,
+) -> Result<()> {
     let loses_penalty = |grade: &&Grade| {
         let was_penalized = grades
             .get(&grade.row)
@@ -206,9 +221,13 @@ pub(crate) fn check_late_rules(
             cut(&lifted_rows.join(", "))
         )));
     }
-    let students = || policy.students.iter();
+    Ok(())
+}
+
+/// Fails if late penalties are configured, but no submission has a time.
+fn check_any_time_is_known(decision: &Decision, policy: &Policy) -> Result<()> {
     let has_any_time = decision.grades.iter().any(|grade| grade.adjustment.days_late.is_some())
-        || students().any(|student| {
+        || policy.students.iter().any(|student| {
             student.listing.submitted.is_some() || student.exception.submitted.is_some()
         });
     if policy.late.is_some() && !has_any_time && decision.grades.iter().any(Grade::has_package) {
@@ -218,6 +237,12 @@ pub(crate) fn check_late_rules(
              worksheet with `--list`",
         ));
     }
+    Ok(())
+}
+
+/// Warns about times and points in the exceptions table that look like mistakes.
+fn warn_about_exceptions(policy: &Policy, plan: &ClassPlan) {
+    let students = || policy.students.iter();
     if policy.late.is_none() && students().any(|student| student.exception.submitted.is_some()) {
         terminal::warn(
             "the column `submitted` in the exceptions file is ignored, because grader.toml has no \
@@ -255,8 +280,6 @@ pub(crate) fn check_late_rules(
             ));
         }
     }
-    warn_about_cancelled_marks(decision, policy);
-    Ok(())
 }
 
 /// Warns if a submission time in the exceptions table is before the deadline, although the platform

@@ -1,6 +1,7 @@
 //! Reads the downloaded submissions of a class, and computes the grades from the ledger (the stored
 //! record of the class's uploads and results).
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,6 +9,7 @@ use std::sync::atomic::Ordering;
 use class_import_export::names;
 use class_import_export::roster::{Roster, RosterReader};
 use class_ledger::decide::{Decision, decide};
+use class_ledger::doubt::Doubt;
 use class_ledger::grade::Need;
 use class_ledger::hand_in::{HandIn, Source};
 use class_ledger::ledger::Ledger;
@@ -135,97 +137,108 @@ impl LoadedClass {
     /// exceptions table, the repairs (submissions edited by the instructor) and the instructor's
     /// new answers. Then computes the grades and saves the state of the class.
     pub(crate) fn decide(
-        self,
+        mut self,
         grades: &mut RecordedGrades,
         tests: TestInfo<'_>,
     ) -> Result<DecidedClass> {
-        let Self { plan, mut state, recorder, mut roster, .. } = self;
-        // Free the uploads, because they are already in the ledger and use much memory in a large
-        // class.
-        let uploads = std::mem::take(&mut roster.download.uploads).into_iter();
-        let names = uploads.map(|upload| names::of_path(&upload.name));
-        let in_download: BTreeSet<String> = names.chain(recorder.inboxes.keys().cloned()).collect();
-        upgrade::convert_version_1_rows(grades, &recorder.out_folder)?;
-        upgrade::restore_former_ids(&mut roster, &recorder, &state.ledger, grades);
-        if !plan.accept_missing {
-            checks::check_graded_are_present(
-                &roster.members,
-                &state.ledger,
-                grades,
-                &recorder.out_folder,
-                &plan,
-            )?;
-        }
-        upgrade::take_over_removed_commits(&plan, &roster.members, &mut state.ledger);
-        let mut repairs = Repairs::open(&plan)?;
-        let mut download_doubt = None;
-        let mut update_and_decide =
-            |roster: &mut Roster, state: &mut ClassState, grades: &RecordedGrades| -> Result<_> {
-                policy::assign_accounts(roster, &in_download, &mut state.ledger, grades, &plan);
-                downloads::add_current(&plan, &roster.members, &mut state.ledger);
-                if plan.accept_missing {
-                    policy::withdraw_missing(&roster.members, &mut state.ledger);
-                }
-                let policy = policy::build(&plan, &roster.members, state, grades)?;
-                let download_doubt = download_doubt
-                    .get_or_insert_with(|| other_folders::check(&plan, state, tests.suites))
-                    .clone();
-                let TestInfo { full_score, can_run: takes_runs, .. } = tests;
-                let policy = Policy { full_score, takes_runs, download_doubt, ..policy };
-                grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
-                if !tests.can_run {
-                    state.ledger.keep_tested_uploads();
-                }
-                repairs.record(&roster.members, &recorder, &plan, &mut state.ledger)?;
-                let decision = decide_until_stable(&policy, state, &recorder)?;
-                Ok((policy, decision))
-            };
-        let (mut policy, mut decision) = update_and_decide(&mut roster, &mut state, grades)?;
-        if upgrade::is_needed(grades) {
-            let members = &roster.members;
-            Conversion {
-                plan: &plan,
-                members,
-                policy: &policy,
-                recorder: &recorder,
-                state: &mut state,
-            }
-            .convert(grades)?;
-            (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
-            if recorder.finder.digests.legacy_write_time.is_some() {
-                upgrade::migrate_shared_answers(&plan, &decision, &mut state);
-                (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
-            }
-        }
-        let mut class = DecidedClass {
-            plan: Arc::new(plan),
-            state,
-            recorder,
-            roster,
-            policy,
-            decision,
-            repairs,
-        };
+        let in_download = self.take_account_names();
+        self.match_earlier_grades(grades)?;
+        let repairs = Repairs::open(&self.plan)?;
+        let download_doubt = OnceCell::new();
+        let decider = Decider { class: self, in_download, repairs, tests, download_doubt };
+        let mut class = decider.decide_and_upgrade(grades)?;
         if rulings::apply_to_hand_ins(&mut class)? {
             class.decide_again()?;
         }
         if !class.plan.is_preview {
             class.begin_repairs(grades)?;
         }
-        checks::check_late_rules(
-            &class.decision,
-            &class.policy,
-            &class.state.ledger,
-            grades,
-            &class.plan,
-        )?;
-        class.save_answers()?;
-        class.save()?;
-        if !class.plan.is_preview {
-            class.plan.canvas_files.store(&class.plan.out_folder)?;
-        }
-        other_folders::warn_if_unanswered(&class.policy, &class.state.ledger);
+        class.check_and_save(grades)?;
         Ok(class)
+    }
+
+    /// Returns the names of the accounts in the current download. Frees the uploads, because they
+    /// are already in the ledger and use much memory in a large class.
+    fn take_account_names(&mut self) -> BTreeSet<String> {
+        let uploads = std::mem::take(&mut self.roster.download.uploads).into_iter();
+        let names = uploads.map(|upload| names::of_path(&upload.name));
+        names.chain(self.recorder.inboxes.keys().cloned()).collect()
+    }
+
+    /// Relates the current download to the `grades` of earlier invocations. Fails if too many of
+    /// the graded submissions are missing from the download.
+    fn match_earlier_grades(&mut self, grades: &mut RecordedGrades) -> Result<()> {
+        let Self { plan, state, recorder, roster, .. } = self;
+        upgrade::convert_version_1_rows(grades, &recorder.out_folder)?;
+        upgrade::restore_former_ids(roster, recorder, &state.ledger, grades);
+        if !plan.accept_missing {
+            checks::check_graded_are_present(
+                &roster.members,
+                &state.ledger,
+                grades,
+                &recorder.out_folder,
+                plan,
+            )?;
+        }
+        upgrade::take_over_removed_commits(plan, &roster.members, &mut state.ledger);
+        Ok(())
+    }
+}
+
+/// Computes the first grades of an invocation.
+struct Decider<'a> {
+    class: LoadedClass,
+    /// The names of the accounts in the current download.
+    in_download: BTreeSet<String>,
+    repairs: Repairs,
+    tests: TestInfo<'a>,
+    /// The question whether the download belongs to another lab. It is determined only once, even
+    /// if the grades are computed several times.
+    download_doubt: OnceCell<Option<Doubt>>,
+}
+
+impl Decider<'_> {
+    /// Computes the grades. A class from an earlier version is converted in steps. Each step needs
+    /// the rules or the grades, and changes the ledger, so the grades are then computed again.
+    fn decide_and_upgrade(mut self, grades: &mut RecordedGrades) -> Result<DecidedClass> {
+        let (mut policy, mut decision) = self.update_and_decide(grades)?;
+        if upgrade::is_needed(grades) {
+            let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
+            Conversion { plan, members: &roster.members, policy: &policy, recorder, state }
+                .convert(grades)?;
+            (policy, decision) = self.update_and_decide(grades)?;
+            let LoadedClass { plan, state, recorder, .. } = &mut self.class;
+            if recorder.finder.digests.legacy_write_time.is_some() {
+                upgrade::migrate_shared_answers(plan, &decision, state);
+                (policy, decision) = self.update_and_decide(grades)?;
+            }
+        }
+        let Self { class: LoadedClass { plan, state, recorder, roster, .. }, repairs, .. } = self;
+        let plan = Arc::new(plan);
+        Ok(DecidedClass { plan, state, recorder, roster, policy, decision, repairs })
+    }
+
+    /// Adds the owners of the accounts, the download, the test results and the repairs to the
+    /// ledger. Returns the grading rules and the grades.
+    fn update_and_decide(&mut self, grades: &RecordedGrades) -> Result<(Policy, Decision)> {
+        let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
+        let TestInfo { full_score, suites, can_run } = self.tests;
+        policy::assign_accounts(roster, &self.in_download, &mut state.ledger, grades, plan);
+        downloads::add_current(plan, &roster.members, &mut state.ledger);
+        if plan.accept_missing {
+            policy::withdraw_missing(&roster.members, &mut state.ledger);
+        }
+        let policy = policy::build(plan, &roster.members, state, grades)?;
+        let download_doubt =
+            self.download_doubt.get_or_init(|| other_folders::check(plan, state, suites)).clone();
+        let policy = Policy { full_score, takes_runs: can_run, download_doubt, ..policy };
+        grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
+        if !can_run {
+            state.ledger.keep_tested_uploads();
+        }
+        self.repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
+        let decision = decide_until_stable(&policy, state, recorder)?;
+        Ok((policy, decision))
     }
 }
 
@@ -251,6 +264,19 @@ impl DecidedClass {
             repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
             self.decide_again()?;
         }
+        Ok(())
+    }
+
+    /// Rejects likely mistakes in the late rules and the answers. Then saves the class.
+    fn check_and_save(&mut self, grades: &RecordedGrades) -> Result<()> {
+        let Self { plan, state, policy, decision, .. } = &*self;
+        checks::check_late_rules(decision, policy, &state.ledger, grades, plan)?;
+        self.save_answers()?;
+        self.save()?;
+        if !self.plan.is_preview {
+            self.plan.canvas_files.store(&self.plan.out_folder)?;
+        }
+        other_folders::warn_if_unanswered(&self.policy, &self.state.ledger);
         Ok(())
     }
 

@@ -23,8 +23,7 @@ use reports::Shard;
 use reports::class::Class;
 
 use crate::canvas_files::CanvasFiles;
-use crate::cli::values::TimeSpan;
-use crate::cli::{self, ClassArgs};
+use crate::cli::{self, ClassArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::SubmissionKind;
 use crate::journal;
@@ -201,61 +200,114 @@ fn maximum(settings: &Settings, exceptions: Option<&Exceptions>) -> Result<Optio
     }
 }
 
+/// Gives each option that has no flag in `args` its value from the `settings`.
+fn with_defaults(mut args: ClassArgs, settings: &Settings) -> ClassArgs {
+    let class = &settings.class;
+    args.tests.explore = args.tests.explore.or(class.explore);
+    args.exceptions = args.exceptions.or_else(|| class.exceptions.clone());
+    args.list = args.list.or_else(|| class.list.clone());
+    args.out = args.out.or_else(|| class.out.clone());
+    args.groups = args.groups.or_else(|| class.groups.clone());
+    args.late_report = args.late_report.or_else(|| class.late_report.clone());
+    args.starter.starter = args.starter.starter.or_else(|| settings.starter.clone());
+    if args.export.export.is_empty() {
+        args.export.export.extend(class.export);
+    }
+    args.export.assignment = args.export.assignment.or_else(|| class.assignment.clone());
+    args.submission_time = args.submission_time.or(class.submission_time);
+    args.deadline = args.deadline.or(class.deadline);
+    args
+}
+
+/// Returns the plan for the tests that `names` selects, and the rules for their points.
+fn tests_and_scoring(
+    mut args: TestArgs,
+    names: Vec<String>,
+    settings: &Settings,
+) -> Result<(TestPlan, ScoringRules)> {
+    args.names = names;
+    let mut tests = TestPlan::new(args, settings)?;
+    tests.selection.selects_whole_labs = true;
+    tests.reject_fail_fast()?;
+    let scoring = ScoringRules::new(settings)?;
+    scoring.check_run_count(tests.count)?;
+    Ok((tests, scoring))
+}
+
+/// Returns the canonical paths of the course's own files and folders that exist. `input_paths` are
+/// the paths that a flag can specify.
+fn course_files(
+    input_paths: [&Option<PathBuf>; 3],
+    settings: &Settings,
+    canvas_files: &CanvasFiles,
+    out: &PathBuf,
+) -> Vec<PathBuf> {
+    let settings_file = settings.file.as_ref().map(|file| &file.path);
+    let paths = input_paths.into_iter().flatten().chain(&settings.go.tests).chain(settings_file);
+    paths.chain(canvas_files.paths()).chain([out]).flat_map(fs::canonicalize).collect()
+}
+
+/// The summaries that earlier invocations wrote.
+struct StoredSummaries {
+    /// The summary in the grades folder.
+    previous: Option<Class>,
+    taken_over: Option<Class>,
+    /// The folder from which `taken_over` was read.
+    taken_over_folder: PathBuf,
+}
+
+impl StoredSummaries {
+    fn read(out: &Path, take_over: Option<&PathBuf>) -> Self {
+        let taken_over_folder = take_over.cloned().unwrap_or_else(|| out.join(TAKEN_OVER_FOLDER));
+        let taken_over = Class::read(&taken_over_folder).ok();
+        Self { previous: Class::read(out).ok(), taken_over, taken_over_folder }
+    }
+
+    /// Returns the student list in the summary of the grades folder `out`, or else the list in the
+    /// summary of the `--take-over` folder.
+    fn list(&self, out: &Path) -> Option<List> {
+        let previous_list = self.previous.as_ref().and_then(|class| List::of_summary(class, out));
+        previous_list
+            .or_else(|| List::of_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
+    }
+}
+
 impl ClassPlan {
     /// Combines the flags with the settings, and locks the grades folder.
-    pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
+    pub fn new(args: ClassArgs, settings: &Settings) -> Result<Self> {
         reject_student_settings(&args.folder, settings)?;
+        let args = with_defaults(args, settings);
         let class = &settings.class;
         let pattern = name_pattern(settings)?;
-        args.tests.explore = args.tests.explore.or(class.explore);
         let seed = args.tests.batch.seed.or(settings.seed);
-        let (seed_given, shard) = (seed.is_some(), args.shard.validated_shard(seed)?);
-        let shard = shard.unwrap_or(Shard::ALL);
+        let shard = args.shard.validated_shard(seed)?.unwrap_or(Shard::ALL);
         let is_preview = args.tests.no_run && args.repair.is_empty();
-        args.tests.names = args.names;
-        let mut tests = TestPlan::new(args.tests, settings)?;
-        tests.selection.selects_whole_labs = true;
-        tests.reject_fail_fast()?;
-        let scoring = ScoringRules::new(settings)?;
-        scoring.check_run_count(tests.count)?;
-        let span = |span: TimeSpan| span.0;
-        let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
-        let list = args.list.or_else(|| class.list.clone());
-        let out = args.out.or_else(|| class.out.clone());
-        let is_out_chosen = out.is_some();
-        let out = out.unwrap_or_else(|| default_out_folder(&args.folder, shard));
+        let (tests, scoring) = tests_and_scoring(args.tests, args.names, settings)?;
+        let out = args.out.clone().unwrap_or_else(|| default_out_folder(&args.folder, shard));
         let canvas_files = CanvasFiles::find(
-            args.groups.or_else(|| class.groups.clone()),
-            args.late_report.or_else(|| class.late_report.clone()),
+            args.groups,
+            args.late_report,
             &[&out].into_iter().chain(&args.take_over).chain(&args.merge),
         );
         let lock = FolderLock::acquire(&out)?;
         let lab = lab_from_settings(settings)?;
-        let starter = args.starter.starter.or_else(|| settings.starter.clone());
-        let earlier_folder = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER_FOLDER));
-        let taken_over = Class::read(&earlier_folder).ok();
-        let summary = Class::read(&out).ok();
-        let file = settings.file.as_ref().map(|file| file.path.clone());
-        let course_paths = [&list, &exceptions, &starter, &settings.go.tests, &file];
-        let course_paths = course_paths.into_iter().flatten().chain(canvas_files.paths());
-        let course_files = course_paths.chain([&out]).flat_map(fs::canonicalize).collect();
+        let stored = StoredSummaries::read(&out, args.take_over.as_ref());
+        let input_paths = [&args.list, &args.exceptions, &args.starter.starter];
+        let course_files = course_files(input_paths, settings, &canvas_files, &out);
         let folders = [&out].into_iter().chain(&args.merge);
-        let (calendar, zone_source) = resolve_calendar(settings, folders, taken_over.as_ref())?;
+        let (calendar, zone_source) =
+            resolve_calendar(settings, folders, stored.taken_over.as_ref())?;
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
-            exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
-        let stored_list = || {
-            let summary_list = summary.as_ref().and_then(|class| List::of_summary(class, &out));
-            summary_list.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier_folder))
-        };
+            args.exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
         let earlier_labs = earlier_labs(args.earlier, settings);
         let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
         Ok(Self {
             _lock: lock,
             download: args.folder,
             lab,
-            starter,
+            starter: args.starter.starter,
             course_files,
             pattern,
             calendar,
@@ -270,21 +322,18 @@ impl ClassPlan {
             explain: args.explain,
             rulings: RulingArgs::new(args.use_submission, args.ignore, args.withdraw),
             is_preview,
-            list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
-            summary: summary.or_else(|| taken_over.clone()),
+            list: args.list.as_deref().map(List::read).transpose()?.or_else(|| stored.list(&out)),
+            summary: stored.previous.or_else(|| stored.taken_over.clone()),
             canvas_files,
             out_folder: out,
-            is_out_chosen,
-            exports: match args.export.export {
-                from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
-                from_flags => importers(&from_flags),
-            },
-            assignment: args.export.assignment.or_else(|| class.assignment.clone()),
+            is_out_chosen: args.out.is_some(),
+            exports: importers(&args.export.export),
+            assignment: args.export.assignment,
             only: args.only,
             regraded_students: args.again,
             repair: args.repair,
             take_over: args.take_over,
-            taken_over,
+            taken_over: stored.taken_over,
             shard,
             durations_s: args.costs.as_deref().map(read_durations).transpose()?.unwrap_or_default(),
             merge: args.merge,
@@ -293,14 +342,11 @@ impl ClassPlan {
             exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
             tests,
-            seed_given,
+            seed_given: seed.is_some(),
             scoring,
             html: args.html.unwrap_or(class.html),
-            submission_time: args
-                .submission_time
-                .or(class.submission_time)
-                .map_or(DEFAULT_SUBMISSION_TIME, span),
-            deadline: args.deadline.or(class.deadline).map(span),
+            submission_time: args.submission_time.map_or(DEFAULT_SUBMISSION_TIME, |span| span.0),
+            deadline: args.deadline.map(|span| span.0),
         })
     }
 

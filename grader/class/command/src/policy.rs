@@ -17,6 +17,7 @@ use class_ledger::stored_keys;
 use go_labs::plan::course::Course;
 use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
+use reports::score::Score;
 
 use crate::exit::{Result, Stop};
 use crate::journal::{self, RecordedGrades};
@@ -123,6 +124,45 @@ pub(crate) fn build(
     state: &mut ClassState,
     grades: &RecordedGrades,
 ) -> Result<Policy> {
+    let students = build_students(plan, members, state, grades)?;
+    move_statements_to_current_ids(members, &mut state.ledger);
+    remember_maxima(&students, grades, &mut state.ledger);
+    checks::check_hand_graded_are_new(&students, &state.term)?;
+    let groups_doubt =
+        plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
+    let is_roster_trusted = is_roster_trusted(groups_doubt.as_ref(), &state.ledger);
+    Ok(Policy {
+        scheme: plan.scoring.scheme.clone(),
+        full_score: 0.0,
+        maximum: plan.maximum,
+        has_hand_graded_column: plan.exceptions.has_hand_graded_column(),
+        has_group_roster: plan.canvas_files.groups.is_some(),
+        late: plan.late.clone(),
+        grace_days: plan.grace_days,
+        grace_days_per_lab: plan.grace_days_per_lab,
+        counts: plan.counts,
+        branch: plan.branch.clone(),
+        staff: plan.staff.clone(),
+        zone: plan.calendar.zone.clone(),
+        now: Timestamp::now(),
+        takes_runs: true,
+        accepts_missing: plan.accept_missing,
+        has_late_report: plan.canvas_files.late_uploads.is_some(),
+        download_doubt: None,
+        groups_doubt,
+        doubts: skeleton_doubts(plan),
+        students: state.ledger.assign_teams(students, is_roster_trusted),
+    })
+}
+
+/// Collects the rules for each of `members` from the student list, the exceptions table and the
+/// earlier labs.
+fn build_students(
+    plan: &ClassPlan,
+    members: &[Member],
+    state: &mut ClassState,
+    grades: &RecordedGrades,
+) -> Result<Vec<Student>> {
     let (exceptions, extras) = checked_exceptions(plan, members, state, grades)?;
     let columns: Vec<_> =
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
@@ -134,14 +174,7 @@ pub(crate) fn build(
     let used_grace =
         plan.grace_days.map(|allowed| grace::used_grace_days(members, &mut state.term, allowed));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
-    let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
-    let is_only_in_earlier = |row: &&Row| {
-        row.progress() != Status::NoSubmission
-            && row.score.points > 0.0
-            && !grades.get(&row.id).is_some_and(journal::JournalEntry::has_work)
-    };
-    let earlier_by_id: BTreeMap<&str, &Row> =
-        earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row)).collect();
+    let earlier_scores = scores_only_in_taken_over(plan, grades);
     let mut students = Vec::with_capacity(members.len());
     for (member, listing) in members.iter().zip(listings) {
         let id_prefix = format!("{}/", member.id);
@@ -170,49 +203,38 @@ pub(crate) fn build(
             ),
             extra_grace_days: extras().filter_map(|extras| extras.grace_days).max(),
             hand_graded: extras().find_map(|extras| extras.hand_graded),
-            earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
+            earlier_score: earlier_scores.get(&*member.id).copied(),
             questions: member.questions.clone(),
         });
-        // The ledger records which submission times and manual grades the instructor has specified
-        // for a student. Before the student's first upload, these records were stored under the ID
-        // from the student list. Move them to the student's current ID.
-        let statements = &mut state.ledger.statements;
-        if let Some(moved_statements) = member
-            .listed_as
-            .as_ref()
-            .filter(|id| **id != member.id)
-            .and_then(|id| statements.remove(id))
-        {
-            statements.entry(member.id.clone()).or_default().extend(moved_statements);
+    }
+    Ok(students)
+}
+
+/// Returns the scores above 0 from the `--take-over` folder whose rows have no submission in
+/// `grades`, keyed by row ID.
+fn scores_only_in_taken_over<'a>(
+    plan: &'a ClassPlan,
+    grades: &RecordedGrades,
+) -> BTreeMap<&'a str, Score> {
+    let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
+    let is_only_in_earlier = |row: &&Row| {
+        row.progress() != Status::NoSubmission
+            && row.score.points > 0.0
+            && !grades.get(&row.id).is_some_and(journal::JournalEntry::has_work)
+    };
+    earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row.score)).collect()
+}
+
+/// The ledger records which submission times and manual grades the instructor has specified for a
+/// student. Before the student's first upload, these records were stored under the ID from the
+/// student list. This function moves them to the student's current ID.
+fn move_statements_to_current_ids(members: &[Member], ledger: &mut Ledger) {
+    for member in members {
+        let former_id = member.listed_as.as_ref().filter(|id| **id != member.id);
+        if let Some(statements) = former_id.and_then(|id| ledger.statements.remove(id)) {
+            ledger.statements.entry(member.id.clone()).or_default().extend(statements);
         }
     }
-    remember_maxima(&students, grades, &mut state.ledger);
-    checks::check_hand_graded_are_new(&students, &state.term)?;
-    let groups_doubt =
-        plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
-    let is_roster_trusted = is_roster_trusted(groups_doubt.as_ref(), &state.ledger);
-    Ok(Policy {
-        scheme: plan.scoring.scheme.clone(),
-        full_score: 0.0,
-        maximum: plan.maximum,
-        has_hand_graded_column: plan.exceptions.has_hand_graded_column(),
-        has_group_roster: plan.canvas_files.groups.is_some(),
-        late: plan.late.clone(),
-        grace_days: plan.grace_days,
-        grace_days_per_lab: plan.grace_days_per_lab,
-        counts: plan.counts,
-        branch: plan.branch.clone(),
-        staff: plan.staff.clone(),
-        zone: plan.calendar.zone.clone(),
-        now: Timestamp::now(),
-        takes_runs: true,
-        accepts_missing: plan.accept_missing,
-        has_late_report: plan.canvas_files.late_uploads.is_some(),
-        download_doubt: None,
-        groups_doubt,
-        doubts: skeleton_doubts(plan),
-        students: state.ledger.assign_teams(students, is_roster_trusted),
-    })
 }
 
 /// Returns `false` while a question about the roster of groups is open. No team is recorded from
