@@ -5,7 +5,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use class_import_export::package::reader::Reader;
+use class_import_export::package::reader::{Reader, UploadContents};
 use class_import_export::unpack::workspace::Workspace;
 use class_import_export::upload::Upload;
 use class_ledger::hand_in::Assumptions;
@@ -44,23 +44,9 @@ pub fn resolve_source_with_notes(
     let mut finder = Finder { kind: SubmissionKind::Any, starters, digests };
     let path = specified_path.map_or(Path::new("."), PathBuf::as_path);
     let is_file = path.is_file() && !path.ends_with("Cargo.toml");
-    let is_complete = |source: &Source| match specified_path {
-        _ if has_other_source => true,
-        Some(_) if is_untested_go(source) => false,
-        Some(_) => !finder.is_partial(source) && !finder.starters.is_untouched(source),
-        // Without an explicit path, add no starter files to a Rust package or a Go lab, because
-        // `cargo test` and `go test` in the student's folder would not get those files either.
-        None => source.servers().is_none() || !finder.is_partial(source),
-    };
     let direct = match (!is_file || has_other_source).then(|| base.find_source(args)) {
-        Some(Ok(source)) if is_complete(&source) => return Ok(source),
-        Some(Err(stop))
-            if stop.code != USAGE
-                || !path.is_dir()
-                || specified_path.is_none()
-                || has_other_source =>
-        {
-            return Err(stop);
+        Some(direct) if has_other_source || is_final(&direct, specified_path, &finder) => {
+            return direct;
         }
         direct => direct,
     };
@@ -73,57 +59,109 @@ pub fn resolve_source_with_notes(
     };
     let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
     let unpacked = cache.join("grader/unpacked");
-    let workspace = Workspace::new(&unpacked).part(&real_path.to_string_lossy());
-    backend::cache::hold_until_exit(workspace.path());
-    let reader = Reader { finder: &finder, assumptions: &Assumptions::new(), has_one_row: false };
-    let opened =
-        reader.read(&Upload::named(PathBuf::new(), real_path.clone()), &real_path, &workspace);
-    if opened.is_err() {
-        backend::cache::check_folder(&unpacked, "XDG_CACHE_HOME")?;
-    }
-    let mut opened = opened?;
-    if !opened.has_row_each {
-        opened.found.truncate(1);
-    }
+    let opened = read_upload(&finder, &real_path, &unpacked)?;
     let record_upload = |source: Source| {
         if source.path().starts_with(&unpacked) {
             let _ = base.upload_options.set(upload_options(&source, &real_path, starter));
         }
         source
     };
-    let folder = match (&opened.found[..], direct) {
-        (_, Some(Ok(direct))) if opened.notes.is_empty() && opened.folder == real_path => {
-            return Ok(direct);
+    match choose(&opened, direct, &real_path)? {
+        Choice::Direct(source) => Ok(source),
+        Choice::Server(source) => Ok(record_upload(source)),
+        Choice::Folder(folder) => {
+            opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
+            notes.extend(opened.notes);
+            base.find_source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
+                .map(record_upload)
         }
-        // Keep the error of `base.find_source`. The search by `reader` gives a better result only
-        // if it finds a server program or files that are not in a package.
+    }
+}
+
+/// Returns whether `direct`, the result of `BaseConfig::find_source`, makes it unnecessary to read
+/// the path as an upload.
+fn is_final(direct: &Result<Source>, specified_path: Option<&PathBuf>, finder: &Finder) -> bool {
+    match (direct, specified_path) {
+        (Ok(source), Some(_)) => {
+            !is_untested_go(source)
+                && !finder.is_partial(source)
+                && !finder.starters.is_untouched(source)
+        }
+        // Without an explicit path, add no starter files to a Rust package or a Go lab, because
+        // `cargo test` and `go test` in the student's folder would not get those files either.
+        (Ok(source), None) => source.servers().is_none() || !finder.is_partial(source),
+        (Err(stop), Some(path)) => stop.code != USAGE || !path.is_dir(),
+        (Err(_), None) => true,
+    }
+}
+
+/// Reads the file or folder `real_path` as `grader class` reads an upload. Archives are unpacked
+/// below the folder `unpacked`.
+fn read_upload(
+    finder: &Finder,
+    real_path: &Path,
+    unpacked: &Path,
+) -> Result<UploadContents<Source>> {
+    let workspace = Workspace::new(unpacked).part(&real_path.to_string_lossy());
+    backend::cache::hold_until_exit(workspace.path());
+    let reader = Reader { finder, assumptions: &Assumptions::new(), has_one_row: false };
+    let opened =
+        reader.read(&Upload::named(PathBuf::new(), real_path.to_owned()), real_path, &workspace);
+    if opened.is_err() {
+        backend::cache::check_folder(unpacked, "XDG_CACHE_HOME")?;
+    }
+    let mut opened = opened?;
+    if !opened.has_row_each {
+        opened.found.truncate(1);
+    }
+    Ok(opened)
+}
+
+/// The submission that is chosen for a path.
+enum Choice {
+    /// The submission that `BaseConfig::find_source` found without reading the path as an upload.
+    Direct(Source),
+    /// One of several server programs in the upload.
+    Server(Source),
+    /// The folder in which `BaseConfig::find_source` must look for the submission.
+    Folder(PathBuf),
+}
+
+/// Chooses between the contents of the upload at `real_path` and `direct`, which is the result of
+/// `BaseConfig::find_source` for the same path.
+fn choose(
+    opened: &UploadContents<Source>,
+    direct: Option<Result<Source>>,
+    real_path: &Path,
+) -> Result<Choice> {
+    let is_same_folder = opened.folder == real_path;
+    let is_unchanged = is_same_folder && opened.notes.is_empty();
+    match (&opened.found[..], direct) {
+        (_, Some(Ok(direct))) if is_unchanged => Ok(Choice::Direct(direct)),
+        // Keep the error of `find_source`. Reading the upload gives a better result only if it
+        // finds a server program or files that are not in a package.
         ([Found { package: Ok(source), .. }], Some(Err(stop)))
-            if opened.notes.is_empty()
-                && opened.folder == real_path
-                && source.servers().is_none() =>
+            if is_unchanged && source.servers().is_none() =>
         {
-            return Err(stop);
+            Err(stop)
         }
         ([Found { package: Ok(source), .. }], _) => {
             let lab = source.go_package().and_then(|package| package.root.as_deref());
-            lab.filter(|root| root.starts_with(&opened.folder)).unwrap_or(source.path()).to_owned()
+            let lab = lab.filter(|root| root.starts_with(&opened.folder));
+            Ok(Choice::Folder(lab.unwrap_or(source.path()).to_owned()))
         }
         (several @ [Found { package: Ok(Source::Command(_)), .. }, _, ..], None | Some(Err(_))) => {
             let only = search::require_single(&opened.folder, several.to_vec()).package;
-            return only.map(record_upload).map_err(Stop::no_package);
+            only.map(Choice::Server).map_err(Stop::no_package)
         }
-        (_, Some(direct)) if opened.folder == real_path => return direct,
-        ([Found { package: Err(reason), .. }], _) if opened.folder == real_path => {
-            return Err(Stop::no_package(reason));
+        (_, Some(direct)) if is_same_folder => direct.map(Choice::Direct),
+        ([Found { package: Err(reason), .. }], _) if is_same_folder => {
+            Err(Stop::no_package(reason))
         }
-        // Let `base.find_source` examine the folder. It either finds a Go lab that contains its own
+        // Let `find_source` examine the folder. It either finds a Go lab that contains its own
         // tests, or reports why there is no submission.
-        _ => skip_wrapper_folders(opened.folder.clone()),
-    };
-    opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
-    notes.extend(opened.notes);
-    base.find_source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
-        .map(record_upload)
+        _ => Ok(Choice::Folder(skip_wrapper_folders(opened.folder.clone()))),
+    }
 }
 
 /// Returns the command-line options that create `source` again from `upload` and `starter`.

@@ -7,27 +7,25 @@
 mod archives;
 mod comments;
 pub mod feedback;
+mod grades;
 mod record;
 mod scaling;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::class::{Class, Line, Question, Row, Status, Topic};
+use reports::class::{Class, Line, Question};
 use reports::units::plural;
 
 use crate::answers::Answers;
 use crate::facts::{ExportHistory, Facts};
 use crate::lookup::participant_number;
 use crate::platform::Importer;
-use crate::sheet::{Sheet, format_points, to_csv};
-use crate::{Error, Result, names};
+use crate::sheet::{Sheet, to_csv};
+use crate::{Error, Result};
 use feedback::{ExportedLines, Feedback};
-use record::{CheckedChanges, GradeChange};
-
-/// The highest score that is exported, relative to the maximum points: 1.5 means 150 %. A higher
-/// score is probably not a bonus but a mistake, such as points entered on a different scale.
-const MAX_SCORE_FRACTION: f64 = 1.5;
+use grades::WantedGrades;
+use record::CheckedChanges;
 
 /// The grade file for a platform, together with the warnings and questions about the export.
 #[derive(Debug)]
@@ -173,75 +171,29 @@ impl Importer {
     ) -> Result<Export> {
         let sheet = self.checked_sheet(class)?;
         let class_max = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
-        let mut rows: BTreeMap<&str, &Row> =
-            class.submissions.iter().map(|row| (row.id.as_str(), row)).collect();
-        let (mut changes, mut left_out, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
-        for line in &sheet.list.lines {
-            let id = &line.id;
-            let student_rows =
-                rows.range(id.as_str()..).take_while(|(other, _)| other.starts_with(id));
-            let student_rows: Vec<&Row> =
-                student_rows.map(|(_, row)| *row).filter(|row| names::is_in(&row.id, id)).collect();
-            for row in &student_rows {
-                rows.remove(row.id.as_str());
-            }
-            match score_fraction(
-                &student_rows,
-                &line.cells[sheet.grade_column],
-                class.unmatched > 0,
-            ) {
-                Ok(fraction) => {
-                    let (maximum, points) = (sheet.max_points, fraction * sheet.max_points);
-                    let is_capped = !self.accepts_bonus && points > maximum + 0.005;
-                    if is_capped {
-                        warnings.push(format!(
-                            "the grade of {id} is capped at {maximum} points, because {} does not \
-                             accept a grade above the maximum",
-                            self.platform
-                        ));
-                    }
-                    let grade = format_points(if is_capped { maximum } else { points });
-                    changes.push(GradeChange {
-                        line,
-                        is_absent: is_absent(&student_rows),
-                        rows: student_rows,
-                        grade,
-                    });
-                }
-                Err(reason) => left_out.push(format!("{id} ({reason})")),
-            }
-        }
-        let all_rows = class.submissions.iter().map(|row| &row.id);
-        let mut waiting_rows: BTreeSet<&String> =
-            all_rows.chain(facts.contents.uploads.keys()).collect();
-        for row in changes.iter().flat_map(|change| &change.rows) {
-            waiting_rows.remove(&row.id);
-        }
+        let WantedGrades { changes, mut left_out, unlisted_rows, mut warnings } =
+            WantedGrades::new(self, class, &sheet);
+        let waiting_rows = grades::waiting_rows(class, facts, &changes);
         let scaled =
             ((sheet.max_points - class_max).abs() > 0.005).then_some((class_max, sheet.max_points));
         let guessed_scale = scaled.filter(|_| class.maximum.is_none());
         let scale_question = guessed_scale
             .and_then(|scale| scaling::check(class, scale, &sheet, answers, &mut warnings));
-        let CheckedChanges {
-            lines,
-            omitted: refused,
-            lowered,
-            new_zeros: zeros,
-            questions,
-            history,
-        } = CheckedChanges::check(
-            self,
-            &sheet,
-            changes,
-            &waiting_rows,
-            scale_question,
-            facts,
-            answers,
-        );
+        let CheckedChanges { lines, omitted, lowered, new_zeros, questions, history } =
+            CheckedChanges::check(
+                self,
+                &sheet,
+                changes,
+                &waiting_rows,
+                scale_question,
+                facts,
+                answers,
+            );
         let Sheet { ref list, grade_column, .. } = sheet;
-        left_out.extend(refused);
-        left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's student list)")));
-        warnings.extend(self.warnings_about_students(&left_out, &lowered, &zeros));
+        left_out.extend(omitted);
+        let describe_unlisted = |id| format!("{id} (not on the platform's student list)");
+        left_out.extend(unlisted_rows.into_iter().map(describe_unlisted));
+        warnings.extend(self.warnings_about_students(&left_out, &lowered, &new_zeros));
         let points_line = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {
             text: to_csv(&list.headings, points_line.into_iter().chain(&lines)),
@@ -256,55 +208,4 @@ impl Importer {
             lines,
         })
     }
-}
-
-/// Returns a student's grade as a fraction of the maximum, or the reason why the grade is not
-/// exported.
-///
-/// `rows` are the student's rows in the summary, and `platform_grade` is the grade that the
-/// platform currently has. `has_unmatched` is true if some upload has not been matched with a
-/// student.
-fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> Result<f64, String> {
-    let Some(first) = rows.first() else { return Err("not graded yet".to_owned()) };
-    // `N/A` means that the assignment is not assigned to the student.
-    let is_excused =
-        ["EX", "excused", "N/A"].iter().any(|mark| platform_grade.eq_ignore_ascii_case(mark));
-    // Ignore questions that an earlier export asked about the platform's gradebook, because this
-    // export asks them again. Any other unanswered question means that the grade may still change.
-    let is_under_review =
-        |row: &&Row| row.questions.iter().any(|question| question.topic != Topic::Gradebook);
-    let has_only_hand_graded_points =
-        |row: &&Row| row.progress() == Status::NoSubmission && row.hand_graded.is_some();
-    let score = first.unrounded.unwrap_or(first.score);
-    let fraction = if score.of > 0.0 { score.points / score.of } else { 0.0 };
-    let reason = match () {
-        () if rows.iter().any(is_under_review) => "under review",
-        () if rows.iter().any(|row| row.is_outdated) => {
-            "the grade is out of date; run `grader class` again"
-        }
-        () if is_excused => return Err(format!("marked as `{platform_grade}` on the platform")),
-        () if has_unmatched
-            && (is_absent(rows) || rows.iter().all(has_only_hand_graded_points)) =>
-        {
-            "has no submission, but may own an upload that is not matched to a student yet"
-        }
-        () if rows.iter().any(|row| row.score != first.score) => {
-            "has several submissions with different scores; set `points` in the exceptions file"
-        }
-        () if fraction > MAX_SCORE_FRACTION => {
-            let (points, max_points) = (first.score.points, first.score.of);
-            return Err(format!(
-                "{points} of {max_points} points is too high; check the exceptions file, and \
-                 `maximum` under [points] in grader.toml"
-            ));
-        }
-        () => return Ok(fraction),
-    };
-    Err(reason.to_owned())
-}
-
-/// Returns `true` if the student with these `rows` submitted nothing and has no manually set
-/// points.
-fn is_absent(rows: &[&Row]) -> bool {
-    rows.iter().all(|row| row.progress() == Status::NoSubmission && row.earned.is_none())
 }

@@ -10,7 +10,7 @@
 //! uses neither the toolkit's libraries nor its protocol, such as a script that plots a log, is
 //! marked as unrelated. A patch is reported regardless of the submission's language.
 
-use std::cell::LazyCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -55,80 +55,145 @@ struct TestedFiles {
     /// Whether the tested files are the student's work, as opposed to the course's unchanged
     /// starter code.
     is_work: bool,
+    /// Whether a package was found in the upload.
+    has_package: bool,
+    /// The files that the course overwrites with its own versions. They are not in `files`.
+    overwritten: BTreeSet<PathBuf>,
+    texts: OnceCell<Vec<SourceText>>,
+    /// Caches the result of `accepts_language`, because a Go lab comes with about a hundred files.
+    accepted_languages: RefCell<Vec<(Language, bool)>>,
 }
 
 impl TestedFiles {
-    fn texts(&self) -> Vec<SourceText> {
-        let sources =
-            self.files.iter().filter(|file| matches!(FileKind::detect(file), FileKind::Source(_)));
-        sources.filter_map(|file| SourceText::read(file)).collect()
+    fn new<F: Finder>(best: &Candidate<F::Package>, finder: &F) -> Self {
+        let packages = best.finds.found.iter().filter_map(|found| found.package.as_ref().ok());
+        let overwritten: BTreeSet<PathBuf> =
+            packages.clone().flat_map(|package| finder.overwritten(package)).collect();
+        let files = packages.flat_map(|package| finder.tested(package));
+        Self {
+            files: files.filter(|file| !overwritten.contains(file)).collect(),
+            is_work: best.finds.is_work,
+            has_package: best.finds.has_any(),
+            overwritten,
+            texts: OnceCell::new(),
+            accepted_languages: RefCell::default(),
+        }
+    }
+
+    fn texts(&self) -> &[SourceText] {
+        self.texts.get_or_init(|| {
+            let is_source = |file: &&PathBuf| matches!(FileKind::detect(file), FileKind::Source(_));
+            self.files.iter().filter(is_source).filter_map(|file| SourceText::read(file)).collect()
+        })
     }
 
     /// Returns `true` if a file in `language` could replace one of the tested files. For example, a
     /// Python script cannot replace a file of a Rust solution. Each Go package counts as a separate
     /// `Language`, so files from a lab's other Go packages are excluded too.
     fn accepts_language(&self, language: &Language) -> bool {
+        let mut cache = self.accepted_languages.borrow_mut();
+        if let Some((_, is_accepted)) = cache.iter().find(|(other, _)| other == language) {
+            return *is_accepted;
+        }
         // If the list of tested files is empty, the student's source files could not be determined
         // from the configured command. A file in any language may then be the solution.
-        *language == Language::Changes
+        let is_accepted = *language == Language::Changes
             || self.files.is_empty()
             || self.files.iter().any(|file| match FileKind::detect(file) {
                 FileKind::Source(tested @ Language::Go(_)) => tested == *language,
                 FileKind::Source(tested) => tested == *language || !self.is_work,
                 _ => false,
-            })
+            });
+        cache.push((language.clone(), is_accepted));
+        is_accepted
+    }
+
+    /// Returns `true` if `file` is named like a test, but resembles a tested file. Such a file may
+    /// still be a solution. For example, a student may experiment in a copy of `raft.py` that is
+    /// called `raft_test.py`.
+    fn has_version_named_like_test(&self, file: &Path) -> bool {
+        is_named_after(file, "test".as_ref())
+            && self.files.iter().any(|other| is_named_after(file, other))
+            && SourceText::read(file).is_some_and(|text| text.find_similar(self.texts()).is_some())
+    }
+
+    /// Returns `true` if the untested `file` below the folder `top` could be student work.
+    fn may_be_work<F: Finder>(
+        &self,
+        file: &Path,
+        kind: &FileKind,
+        top: &Path,
+        search: &Search<'_, F>,
+    ) -> bool {
+        let finder = search.finder;
+        let is_ignored = match kind {
+            FileKind::Document => true,
+            FileKind::Archive => search.has_opened(file) || is_toolkit_archive(file),
+            FileKind::Source(language) => {
+                self.has_package
+                    && ((finder.is_auxiliary(file, top) && !self.has_version_named_like_test(file))
+                        || !self.accepts_language(language))
+            }
+            FileKind::Unknown => self.has_package || search.has_opened(file),
+        };
+        !is_ignored && !finder.is_given(file, top)
+    }
+
+    /// Finds the tested file of which `file` is another version. Marks `file` as unrelated if there
+    /// is no such file, and `file` cannot be a solution.
+    fn relate(&self, mut file: Untested, kind: FileKind) -> Untested {
+        if let FileKind::Source(language) = kind
+            && language != Language::Changes
+            && !file.is_overwritten
+            && !self.texts().is_empty()
+            && let Some(text) = SourceText::read(&file.path)
+        {
+            let texts = self.texts();
+            let may_solve = language.may_be_solution(&text.content);
+            let same_name =
+                || texts.iter().find(|text| text.path.file_name() == file.path.file_name());
+            let similar_name = || text.find_by_name(texts).filter(|_| may_solve);
+            let other = text.find_similar(texts).or_else(same_name).or_else(similar_name);
+            file.version_of = other.map(|text| text.path.clone());
+            file.is_unrelated |= other.is_none() && !may_solve;
+        }
+        file
     }
 }
 
 /// Returns the files below `roots` that could be student work but are not tested. `best` is the
 /// part of the upload that is graded. Source files come first in the result.
 pub(crate) fn find_files<F: Finder>(
-    mut roots: Vec<SearchRoot>,
+    roots: Vec<SearchRoot>,
     best: &Candidate<F::Package>,
     search: &mut Search<'_, F>,
 ) -> Result<Vec<Untested>> {
-    let finder = search.finder;
-    let packages = best.finds.found.iter().filter_map(|found| found.package.as_ref().ok());
-    let overwritten: BTreeSet<PathBuf> =
-        packages.clone().flat_map(|package| finder.overwritten(package)).collect();
-    let files = packages.flat_map(|package| finder.tested(package));
-    let files = files.filter(|file| !overwritten.contains(file)).collect();
-    let tested = TestedFiles { files, is_work: best.finds.is_work };
-    let has_package = best.finds.has_any();
-    // Cache the result for each language, because a Go lab comes with about a hundred files.
-    let mut cache: Vec<(Language, bool)> = Vec::new();
-    let mut is_relevant = |language: &Language| {
-        let cached = cache.iter().find(|(other, _)| other == language).map(|(_, result)| *result);
-        cached.unwrap_or_else(|| {
-            cache.push((language.clone(), tested.accepts_language(language)));
-            cache[cache.len() - 1].1
-        })
-    };
-    let texts = LazyCell::new(|| tested.texts());
-    // A file named like a test may still be a solution. For example, a student may experiment in a
-    // copy of `raft.py` that is called `raft_test.py`.
-    let is_version = |file: &Path| {
-        is_named_after(file, "test".as_ref())
-            && tested.files.iter().any(|other| is_named_after(file, other))
-            && SourceText::read(file).is_some_and(|text| text.find_similar(&texts).is_some())
-    };
+    let tested = TestedFiles::new(best, search.finder);
+    let mut found = collect_files(roots, &tested, search)?;
+    if !found.is_empty() {
+        let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
+        found.retain(|(file, _)| !copies.contains(&file.hash));
+    }
+    let mut found: Vec<Untested> =
+        found.into_iter().map(|(file, kind)| tested.relate(file, kind)).collect();
+    found.sort_by_key(|file| (!file.is_source, file.name.clone()));
+    Ok(found)
+}
+
+/// Lists the untested files below `roots` that could be student work. Also unpacks and searches the
+/// archives among these files.
+fn collect_files<F: Finder>(
+    mut roots: Vec<SearchRoot>,
+    tested: &TestedFiles,
+    search: &mut Search<'_, F>,
+) -> Result<Vec<(Untested, FileKind)>> {
     let mut found = Vec::new();
     let mut archives = BTreeSet::new();
     while let Some(root) = roots.pop() {
-        let (top, files) = list_files(&root.path, has_package);
+        let (top, files) = list_files(&root.path, tested.has_package);
         for file in files.into_iter().filter(|file| !tested.files.contains(file)) {
             let kind = FileKind::detect(&file);
-            let is_ignored = match &kind {
-                FileKind::Document => true,
-                FileKind::Archive => search.has_opened(&file) || is_toolkit_archive(&file),
-                FileKind::Source(language) => {
-                    has_package
-                        && ((finder.is_auxiliary(&file, &top) && !is_version(&file))
-                            || !is_relevant(language))
-                }
-                FileKind::Unknown => has_package || search.has_opened(&file),
-            };
-            if is_ignored || finder.is_given(&file, &top) {
+            if !tested.may_be_work(&file, &kind, &top, search) {
                 continue;
             }
             let name = match file.strip_prefix(&top) {
@@ -145,39 +210,19 @@ pub(crate) fn find_files<F: Finder>(
                 roots.push(SearchRoot { path, name, replaced_names: root.replaced_names.clone() });
                 continue;
             }
-            let (hash, is_source) = (content_hash(&file), matches!(kind, FileKind::Source(_)));
             let is_replaced = |name: &OsStr| root.replaced_names.contains(&*name.to_string_lossy());
-            let (version_of, is_unrelated) = (None, file.file_name().is_some_and(is_replaced));
-            let (is_overwritten, path) = (overwritten.contains(&file), file);
-            found.push((
-                Untested { name, hash, is_source, path, version_of, is_unrelated, is_overwritten },
-                kind,
-            ));
+            let untested = Untested {
+                name,
+                hash: content_hash(&file),
+                is_source: matches!(kind, FileKind::Source(_)),
+                version_of: None,
+                is_unrelated: file.file_name().is_some_and(is_replaced),
+                is_overwritten: tested.overwritten.contains(&file),
+                path: file,
+            };
+            found.push((untested, kind));
         }
     }
-    if !found.is_empty() {
-        let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
-        found.retain(|(file, _)| !copies.contains(&file.hash));
-    }
-    let relate = |(mut file, kind): (Untested, FileKind)| {
-        if let FileKind::Source(language) = kind
-            && language != Language::Changes
-            && !file.is_overwritten
-            && !texts.is_empty()
-            && let Some(text) = SourceText::read(&file.path)
-        {
-            let may_solve = language.may_be_solution(&text.content);
-            let same_name =
-                || texts.iter().find(|text| text.path.file_name() == file.path.file_name());
-            let similar_name = || text.find_by_name(&texts).filter(|_| may_solve);
-            let other = text.find_similar(&texts).or_else(same_name).or_else(similar_name);
-            file.version_of = other.map(|text| text.path.clone());
-            file.is_unrelated |= other.is_none() && !may_solve;
-        }
-        file
-    };
-    let mut found: Vec<Untested> = found.into_iter().map(relate).collect();
-    found.sort_by_key(|file| (!file.is_source, file.name.clone()));
     Ok(found)
 }
 

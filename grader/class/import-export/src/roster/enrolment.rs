@@ -8,7 +8,8 @@ use std::path::PathBuf;
 use reports::class::{List as StoredList, Question};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::matching::{Author, LineMatch};
+use super::author::Author;
+use super::matching::LineMatch;
 use crate::download::Download;
 use crate::lookup::{key, mailbox, name_keys};
 use crate::member::Member;

@@ -14,8 +14,8 @@ use std::path::Path;
 use class_ledger::ledger::Ledger;
 use reports::class::{Class, Row, Topic};
 
+use super::author::Author;
 use super::enrolment::Roster;
-use super::matching::Author;
 use crate::answers::Answers;
 use crate::facts::{Facts, Leaver};
 use crate::lookup::key;

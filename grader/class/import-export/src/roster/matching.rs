@@ -7,22 +7,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::author::Author;
+use super::queries::AuthorQueries;
 use crate::list::MatchedBy;
 use crate::lookup::{Name, NameIndex, UniqueMatch, key, letters_key, name_keys};
-use crate::platform::{GroupIds, Identity, Platform};
+use crate::platform::Identity;
 use crate::table::column::Column::{self, Email, Id, Identifier, Login, Number};
 use crate::table::{Row, Table};
-use crate::upload::{Person, Upload};
-use crate::{lookup, names, platforms, stored_keys};
+use crate::{lookup, names};
 
-/// An upload, paired with one of the students that the platform lists as its owners.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Author<'a> {
-    /// The index of this upload among all uploads that were downloaded from the platform.
-    pub(crate) upload_index: usize,
-    pub(crate) upload: &'a Upload,
-    pub(crate) person: Option<&'a Person>,
-}
+/// The columns of a student list that can identify a student.
+const ID_COLUMNS: [Column; 5] = [Id, Identifier, Number, Login, Email];
 
 /// How a row of the student list is matched with an upload. Each variant contains the index of an
 /// `Author`.
@@ -41,68 +36,6 @@ impl LineMatch {
     pub(crate) fn author(self) -> usize {
         let (Self::Author(index) | Self::Partner(index) | Self::Assigned(index)) = self;
         index
-    }
-}
-
-impl<'a> Author<'a> {
-    /// Returns the platform that the upload came from.
-    pub(crate) fn platform(&self) -> Option<&'static Platform> {
-        platforms::for_upload(&self.upload.handed_in)
-    }
-
-    /// Returns `true` if `identity` is the way in which the upload's platform identifies students,
-    /// for example by email address.
-    pub(crate) fn is_identified_by(&self, identity: Identity) -> bool {
-        self.platform().is_some_and(|platform| platform.identity == identity)
-    }
-
-    /// Returns `true` if the upload's platform assigns IDs to group uploads in the given way. For
-    /// example, `GroupIds::OfMember` means that a group's upload has the ID of one member.
-    pub(crate) fn has_group_ids(&self, ids: GroupIds) -> bool {
-        self.platform().is_some_and(|platform| platform.group_ids == ids)
-    }
-
-    /// Returns the names under which the author may appear in the student list, as a person or as a
-    /// group. The most likely name comes first.
-    fn candidate_names(&self, folders: &'a [String]) -> Vec<&'a str> {
-        let name = self.person.and_then(|person| person.name.as_ref());
-        // Also try group names. Brightspace writes "Group - Member" as the name, and Blackboard
-        // writes the group in place of the login.
-        let group = name.and_then(|name| Some(name.split_once(" - ")?.0));
-        let is_from_pattern = self.is_identified_by(Identity::FileName);
-        let login =
-            self.person.and_then(|person| person.school_id.as_deref()).filter(|_| is_from_pattern);
-        name.into_iter().chain(folders).map(String::as_str).chain(group).chain(login).collect()
-    }
-
-    /// Returns the author's ID for messages, followed by the author's name if the platform provides
-    /// a name.
-    pub(crate) fn label(&self) -> String {
-        let (id, name) = self.id_and_name();
-        name.map_or(id.clone(), |name| format!("{id} ({name})"))
-    }
-
-    /// Returns `true` if `label` is the [`label`](Self::label) of an author with this `id`.
-    ///
-    /// This check is needed because `Roster::unlisted` contains only labels and no IDs. That field
-    /// is in the public API of the `classroom` crate, so it cannot change.
-    pub(crate) fn is_label_of(label: &str, id: &str) -> bool {
-        label == id || label.starts_with(&format!("{id} ("))
-    }
-
-    /// Returns a string that identifies the author in saved files. Unlike the label, its format
-    /// must never change (see [`stored_keys`]).
-    pub(crate) fn key(&self) -> String {
-        let (id, name) = self.id_and_name();
-        stored_keys::author(&id, name)
-    }
-
-    /// Returns the author's ID, and the author's name unless it equals the ID.
-    fn id_and_name(&self) -> (String, Option<&str>) {
-        let Some(person) = self.person else { return (names::of_path(&self.upload.name), None) };
-        let id = names::plain(&person.id);
-        let name = person.name.as_deref().filter(|name| *name != id);
-        (id, name)
     }
 }
 
@@ -142,114 +75,83 @@ impl Matches {
     /// Matches the rows of `table` with `authors`.
     pub(crate) fn find(table: &Table, authors: &[Author<'_>]) -> Self {
         let mut result = Self { lines: vec![None; table.rows.len()], ..Self::default() };
-        let groups = table.groups(letters_key);
-        let listed = table.rows.iter().filter_map(|row| table.name(row));
-        let listed: BTreeSet<String> = listed.flat_map(|name| name_keys(&name)).collect();
-        let mut folders = folder_names(authors);
-        for names in &mut folders {
-            // If the whole folder name is the name of a group or a student on the student list, do
-            // not try parts of the name. For example, `team-1` then means the group `team-1` and
-            // not the student with the ID 1.
-            let whole = names.first().map(|name| letters_key(name));
-            if whole.is_some_and(|whole| groups.contains_key(&whole) || listed.contains(&whole)) {
-                names.truncate(1);
-            }
-        }
-        let names: Vec<Vec<&str>> = authors
-            .iter()
-            .zip(&folders)
-            .map(|(author, folders)| author.candidate_names(folders))
-            .collect();
-        let mut id_counts = BTreeMap::<&str, usize>::new();
-        for person in authors.iter().filter_map(|author| author.person) {
-            *id_counts.entry(&person.id).or_default() += 1;
-        }
-        let queries_for = |identity, name: &dyn Fn(&Person) -> Option<Name>| -> Vec<Vec<Name>> {
-            let to_query = |(author, names): (&Author<'_>, &Vec<&str>)| {
-                // Some platforms number groups and students independently, so a group and a student
-                // may have the same ID.
-                let is_shared = author.person.is_some_and(|person| id_counts[&*person.id] > 1);
-                let is_group = |name: &&str| {
-                    let name = letters_key(name);
-                    groups.contains_key(&name) || (is_shared && !listed.contains(&name))
-                };
-                let applies = author.is_identified_by(identity)
-                    && !(author.has_group_ids(GroupIds::Separate) && names.iter().any(is_group));
-                author.person.filter(|_| applies).and_then(name).into_iter().collect()
-            };
-            authors.iter().zip(&names).map(to_query).collect()
-        };
-        let id = |person: &Person| Some(Name::from_id(&person.id));
-
-        let emails =
-            queries_for(Identity::Email, &|person| person.email.as_deref().map(Name::from_id));
-        let numbers =
-            queries_for(Identity::Email, &|person| person.school_id.as_deref().map(Name::from_id));
-        let folders: Vec<Vec<Name>> = folders
-            .iter()
-            .map(|names| names.iter().map(|name| Name::from_id(name)).collect())
-            .collect();
-        let id_columns = [Id, Identifier, Number, Login, Email];
-        result.apply(match_columns(
-            table,
-            &[Id],
-            Name::from_id,
-            &queries_for(Identity::Number(Id), &id),
-        ));
-        let number = |cell: &str| Name::new("", vec![lookup::participant_number(cell)]);
-        result.apply(match_columns(
-            table,
-            &[Identifier],
-            number,
-            &queries_for(Identity::Number(Identifier), &id),
-        ));
-        result.apply(match_columns(table, &id_columns, Name::from_id, &emails));
-        let has_both_ids = table.all(Number).next().is_some() && table.all(Id).next().is_some();
-        let count_before = result.used_authors.len();
-        result.apply(match_columns(
-            table,
-            &id_columns[usize::from(has_both_ids)..4],
-            Name::from_id,
-            &numbers,
-        ));
-        // Try the part of an email address before the `@` as a login, but only for addresses at the
-        // school's domain. If student IDs have already produced matches, skip the authors who have
-        // a student ID.
-        let (has_numbers, school) =
-            (result.used_authors.len() > count_before, most_common_domain(authors));
-        let mailboxes = queries_for(Identity::Email, &|person| {
-            let email = person.email.as_deref().filter(|email| domain(email) == school);
-            email.filter(|_| !has_numbers || person.school_id.is_none()).map(Name::from_mailbox)
-        });
-        result.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
+        let queries = AuthorQueries::new(table, authors);
+        result.match_by_platform_number(table, &queries);
+        result.match_by_email_and_student_id(table, &queries);
         // If at least one author was matched by ID, assume that IDs work for every student on the
         // list. An author who is still unmatched has then probably dropped the course, and must not
         // be matched by name.
         let has_ids = !result.used_authors.is_empty();
         result.match_by_mailbox_and_name(table, authors);
-        let others: Vec<Vec<Name>> = authors.iter().map(pattern_ids).collect();
-        result.apply(match_columns(table, &id_columns, Name::from_id, &others));
-        result.apply(match_columns(table, &[Email, Login], Name::from_mailbox, &others));
-        result.apply(match_columns(table, &id_columns, Name::from_id, &folders));
-        result.apply(match_columns(
-            table,
-            &[Email, Login, Identifier],
-            Name::from_mailbox,
-            &folders,
-        ));
-        result.match_groups(table, authors, &names);
+        result.match_by_file_name(table, &queries);
+        result.match_groups(table, authors, &queries.candidate_names());
+        result.match_by_personal_name(table, &queries, has_ids);
+        result
+    }
+
+    /// Matches the authors whose platform assigns a number to each student.
+    fn match_by_platform_number(&mut self, table: &Table, queries: &AuthorQueries<'_>) {
+        let ids_in = |column| {
+            queries.for_identity(Identity::Number(column), |person| Some(Name::from_id(&person.id)))
+        };
+        self.apply(match_columns(table, &[Id], Name::from_id, &ids_in(Id)));
+        let number = |cell: &str| Name::new("", vec![lookup::participant_number(cell)]);
+        self.apply(match_columns(table, &[Identifier], number, &ids_in(Identifier)));
+    }
+
+    /// Matches the authors whose platform identifies students by their email addresses.
+    fn match_by_email_and_student_id(&mut self, table: &Table, queries: &AuthorQueries<'_>) {
+        let emails = queries
+            .for_identity(Identity::Email, |person| person.email.as_deref().map(Name::from_id));
+        self.apply(match_columns(table, &ID_COLUMNS, Name::from_id, &emails));
+        let numbers = queries
+            .for_identity(Identity::Email, |person| person.school_id.as_deref().map(Name::from_id));
+        let has_both_ids = table.all(Number).next().is_some() && table.all(Id).next().is_some();
+        let number_columns = &ID_COLUMNS[usize::from(has_both_ids)..4];
+        let count_before = self.used_authors.len();
+        self.apply(match_columns(table, number_columns, Name::from_id, &numbers));
+        // Try the part of an email address before the `@` as a login, but only for addresses at the
+        // school's domain. If student IDs have already produced matches, skip the authors who have
+        // a student ID.
+        let has_numbers = self.used_authors.len() > count_before;
+        let school = most_common_domain(queries.authors);
+        let mailboxes = queries.for_identity(Identity::Email, |person| {
+            let email = person.email.as_deref().filter(|email| domain(email) == school);
+            email.filter(|_| !has_numbers || person.school_id.is_none()).map(Name::from_mailbox)
+        });
+        self.apply(match_columns(table, &[Id, Identifier, Login], Name::from_id, &mailboxes));
+    }
+
+    /// Matches the authors by the IDs in the names of their files and folders.
+    fn match_by_file_name(&mut self, table: &Table, queries: &AuthorQueries<'_>) {
+        let pattern_ids = queries.pattern_ids();
+        self.apply(match_columns(table, &ID_COLUMNS, Name::from_id, &pattern_ids));
+        self.apply(match_columns(table, &[Email, Login], Name::from_mailbox, &pattern_ids));
+        let folders = queries.folder_ids();
+        self.apply(match_columns(table, &ID_COLUMNS, Name::from_id, &folders));
+        self.apply(match_columns(table, &[Email, Login, Identifier], Name::from_mailbox, &folders));
+    }
+
+    /// Matches the authors by their personal names. If `has_ids` is true, skips the authors whom a
+    /// platform identifies.
+    fn match_by_personal_name(
+        &mut self,
+        table: &Table,
+        queries: &AuthorQueries<'_>,
+        has_ids: bool,
+    ) {
         let name_query = |(author, names): (&Author<'_>, Vec<&str>)| {
             let is_known = has_ids && author.person.is_some();
             names.into_iter().filter(|_| !is_known).map(Name::from_words).collect()
         };
-        let names: Vec<Vec<Name>> = authors.iter().zip(names).map(name_query).collect();
+        let names: Vec<Vec<Name>> =
+            queries.authors.iter().zip(queries.candidate_names()).map(name_query).collect();
         let lines =
             table.rows.iter().map(|row| Name::from_person(&table.name(row).unwrap_or_default()));
-        result.apply(vec![ColumnMatches {
+        self.apply(vec![ColumnMatches {
             matched_by: MatchedBy::Name,
             pairs: NameIndex::from_names(lines).unique_matches(&names),
         }]);
-        result
     }
 
     /// Matches a row with an author if both the login and the personal name agree. The author's
@@ -426,66 +328,6 @@ pub(crate) fn find_misdirected_path<'t>(
         let is_shared = owners.iter().any(|owner| uploads[*owner] == *upload);
         (!is_shared).then(|| [&table.rows[line], &table.rows[owners[0]]])
     })
-}
-
-/// Returns the possible IDs of an author whose details were parsed from the upload's file name. The
-/// result includes any word in the author's name that looks like an ID, because some schools add a
-/// login or a student number to the name.
-fn pattern_ids(author: &Author<'_>) -> Vec<Name> {
-    let is_from_pattern = author.is_identified_by(Identity::FileName);
-    let Some(person) = author.person.filter(|_| is_from_pattern) else { return Vec::new() };
-    let words =
-        person.name.iter().filter(|name| !name.contains(" - ")).flat_map(|name| name.split(' '));
-    let ids = words.filter(|word| word.len() > 3 && word.contains(|c: char| c.is_ascii_digit()));
-    let explicit_ids = [&person.school_id, &person.email].into_iter().flatten().map(String::as_str);
-    explicit_ids
-        .chain(ids)
-        .map(Name::from_id)
-        .chain(person.email.as_deref().map(Name::from_mailbox))
-        .collect()
-}
-
-/// Returns, for each author, the names to look up in the student list. The first name is the name
-/// of the uploaded folder or archive. An author gets no names if a platform already identifies the
-/// student.
-///
-/// The other names omit prefixes and suffixes that many uploads share. For example, both `lab3-ann`
-/// and `ann_lab3a-handin` give `ann`.
-fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
-    let name =
-        |author: &Author<'_>| author.person.is_none().then(|| names::of_path(&author.upload.name));
-    let full_names: Vec<Option<String>> = authors.iter().map(name).collect();
-    let cuts = |name: &'_ str| -> Vec<usize> {
-        name.match_indices(['-', '_', ' ', '.']).map(|(index, _)| index).take(10).collect()
-    };
-    let (mut starts, mut ends) = (BTreeMap::<&str, usize>::new(), BTreeMap::<&str, usize>::new());
-    for name in full_names.iter().flatten() {
-        for index in cuts(name) {
-            *starts.entry(&name[..=index]).or_default() += 1;
-            *ends.entry(&name[index..]).or_default() += 1;
-        }
-    }
-    // Strip a prefix or suffix only if many names have it. A rare prefix or suffix is part of the
-    // login. For example, `ann-lee` must not become `lee` just because `ann-kim` exists.
-    let min_count = full_names
-        .iter()
-        .flatten()
-        .count()
-        .div_ceil(3)
-        .max(2)
-        .min(full_names.iter().flatten().count());
-    let shorter = |name: &String| {
-        let from = cuts(name).into_iter().filter(|index| starts[&name[..=*index]] >= min_count);
-        let from: Vec<usize> = [0].into_iter().chain(from.map(|index| index + 1)).collect();
-        let to = cuts(name).into_iter().filter(|index| ends[&name[*index..]] >= min_count);
-        let parts = to
-            .chain([name.len()])
-            .flat_map(|to| from.iter().filter_map(move |from| name.get(*from..to)));
-        let mut parts: Vec<String> = parts.map(str::to_owned).collect();
-        parts.sort_by_key(|part| usize::MAX - part.len());
-        parts
-    };
-    full_names.iter().map(|name| name.as_ref().map(shorter).unwrap_or_default()).collect()
 }
 
 #[cfg(test)]

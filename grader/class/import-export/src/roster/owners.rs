@@ -2,7 +2,8 @@
 
 use reports::class::{Question, Topic};
 
-use super::matching::{self, Author, LineMatch, Matches};
+use super::author::Author;
+use super::matching::{self, LineMatch, Matches};
 use crate::answers::{ACCEPT, Answers, answer, confirmation, named_answer, question};
 use crate::lookup::{key, letters_key, mailbox, name_keys};
 use crate::names;

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::sample::subsequence;
 
 use super::*;
+use crate::upload::Upload;
 
 /// For each column heading, groups of names that a loose match treats as equal.
 const CONFUSABLE_NAMES: [(&str, &[&[&str]]); 4] = [
