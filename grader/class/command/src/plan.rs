@@ -20,7 +20,7 @@ use grader_core::plan::scoring::ScoringRules;
 use jiff::tz::TimeZone;
 use protocol::Isolation;
 use reports::Shard;
-use reports::class::Class;
+use reports::class::{Class, Platform};
 
 use crate::canvas_files::CanvasFiles;
 use crate::cli::{self, ClassArgs, TestArgs};
@@ -398,9 +398,14 @@ fn recorded_zone(folder: &Path) -> Option<String> {
 
 /// Returns the importers for the platforms in `gradebooks`, which come from a flag or a setting.
 pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
-    let is_named =
-        |importer: &&Importer| gradebooks.iter().any(|name| name.has_name(importer.name));
-    platforms::importers().into_iter().filter(is_named).collect()
+    let importer = |gradebook: &cli::Gradebook| match gradebook {
+        cli::Gradebook::Canvas => const { platforms::importer(Platform::Canvas) },
+        cli::Gradebook::Moodle => const { platforms::importer(Platform::Moodle) },
+    };
+    let mut importers: Vec<_> = gradebooks.iter().map(importer).collect();
+    importers.sort_by_key(|importer| importer.name);
+    importers.dedup_by_key(|importer| importer.name);
+    importers
 }
 
 /// Returns the calendar of the class, and a phrase that explains where its time zone comes from.

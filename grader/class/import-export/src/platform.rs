@@ -1,6 +1,7 @@
 //! Defines the properties in which course platforms, such as Canvas and Moodle, differ.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::path::PathBuf;
 
 use class_late_work::time::Moment;
@@ -141,20 +142,48 @@ pub struct Importer {
     pub(crate) recognizes_list: fn(&List) -> bool,
     /// Builds the table of students that the platform will import. The grades are filled in later.
     pub(crate) build_sheet: fn(&Class) -> Result<Sheet>,
-    /// Returns the number by which the platform identifies an upload.
-    pub(crate) upload_number: fn(&Origin) -> Option<u64>,
+    /// Parses the ID of a student or a group, from the student list or from a download. Returns
+    /// `None` if the text is not a valid ID on this platform.
+    pub(crate) parse_id: fn(&str) -> Option<PlatformId>,
+    /// Returns the ID by which the platform identifies an upload.
+    pub(crate) upload_id: fn(&Origin) -> Option<PlatformId>,
     /// Returns the prefix for the name of a feedback file. The platform uses this prefix to deliver
     /// the file to the right students. If the platform cannot deliver the file, returns the reason.
     pub(crate) feedback_prefix: fn(&FeedbackRecipients<'_>) -> Result<String, &'static str>,
 }
 
+/// The ID of a student, a group or an upload on a platform, in a canonical spelling.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct PlatformId {
+    /// The length of `text`. It is compared first, so that numbers are sorted by their values.
+    length: usize,
+    text: String,
+}
+
+impl PlatformId {
+    pub(crate) fn new(text: String) -> Self {
+        Self { length: text.len(), text }
+    }
+
+    /// Parses the ID of a platform that uses numbers. Leading zeros are ignored.
+    pub(crate) fn parse_number(text: &str) -> Option<Self> {
+        Some(Self::new(text.parse::<u64>().ok()?.to_string()))
+    }
+}
+
+impl fmt::Display for PlatformId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
 /// The students who should receive one feedback file.
 pub(crate) struct FeedbackRecipients<'a> {
-    /// The platform's numeric IDs of the students who should receive the feedback.
-    pub(crate) student_ids: Vec<u64>,
-    /// The platform's metadata about the students' upload, and the platform's numeric ID for the
-    /// upload. `None` if no upload came from this platform.
-    pub(crate) upload: Option<(&'a Origin, u64)>,
+    /// The platform's IDs of the students who should receive the feedback.
+    pub(crate) student_ids: Vec<&'a PlatformId>,
+    /// The platform's metadata about the students' upload, and the platform's ID for the upload.
+    /// `None` if no upload came from this platform.
+    pub(crate) upload: Option<(&'a Origin, &'a PlatformId)>,
     pub(crate) is_from_platform: bool,
     /// Whether the assignment may be a group assignment.
     pub(crate) has_groups: bool,

@@ -226,13 +226,6 @@ pub enum Gradebook {
     Moodle,
 }
 
-impl Gradebook {
-    /// Returns `true` if `name` is the `--export` value that selects this platform.
-    pub fn has_name(self, name: &str) -> bool {
-        self.to_possible_value().is_some_and(|value| value.get_name() == name)
-    }
-}
-
 /// The rule that selects which of a student's uploads determines the grade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum UploadSelection {

@@ -1,9 +1,9 @@
 //! Packs the students' reports into a zip file that a platform distributes as feedback.
 //!
-//! Platforms identify the recipient by numbers in the file name. The generated names therefore
-//! contain only those numbers, and no text that a person chose. A number may refer to a whole
-//! group, whose members all receive the file. A group receives the [group report](is_shared), but
-//! only if all its members are in the export.
+//! Platforms identify the recipient by IDs in the file name. The generated names therefore contain
+//! only those IDs, and no text that a person chose. An ID may refer to a whole group, whose members
+//! all receive the file. A group receives the [group report](is_shared), but only if all its
+//! members are in the export.
 //!
 //! A student also gets the group report if the members of the group are graded individually, or if
 //! the student's upload may belong to a group.
@@ -20,7 +20,7 @@ use reports::class::{Class, Line, Origin, Row};
 use super::archives::{self, NamedFile};
 use crate::files::{self, Links, reports_of};
 use crate::lookup::{letters_key, name_keys};
-use crate::platform::{FeedbackRecipients, GroupIds, Importer};
+use crate::platform::{FeedbackRecipients, GroupIds, Importer, PlatformId};
 use crate::sheet::{Sheet, column_index};
 use crate::{names, platforms};
 
@@ -67,8 +67,8 @@ pub(crate) struct Recipient<'a> {
     pub(crate) list_line: &'a Line,
     /// The cells of the student's line in the exported grade file.
     pub(crate) cells: &'a [String],
-    /// The platform's numeric ID for the student.
-    platform_id: u64,
+    /// The platform's ID for the student.
+    platform_id: &'a PlatformId,
     /// The student's first row in the grade summary. All rows of this student have the same points.
     pub(crate) row: &'a Row,
 }
@@ -96,6 +96,8 @@ fn group_ids(row: &Row) -> GroupIds {
 pub(crate) struct ExportedLines<'a> {
     pub(crate) importer: &'a Importer,
     pub(crate) sheet: &'a Sheet,
+    /// The platform's ID for each line of `sheet`.
+    pub(crate) platform_ids: &'a [PlatformId],
     /// The cells of each student's line in the grade file.
     pub(crate) cells: &'a [Vec<String>],
 }
@@ -113,7 +115,7 @@ pub(crate) fn pack(
     let router = FeedbackRouter::new(export, class, recipients);
     for mut members in router.audiences(recipients).into_values() {
         if let Some(owner) = router.personal_owner(members[0].row) {
-            let partners = members.extract_if(.., |member| member.platform_id != owner);
+            let partners = members.extract_if(.., |member| *member.platform_id != owner);
             let ids: Vec<String> = partners.map(|member| member.list_line.id.clone()).collect();
             if !ids.is_empty() {
                 feedback.left_out.entry(PARTNER_UPLOADED).or_default().extend(ids);
@@ -150,34 +152,25 @@ impl<'a> ExportedLines<'a> {
         let id_column = self.sheet.id_column;
         let exported: BTreeMap<_, _> =
             self.cells.iter().map(|cells| (&cells[id_column], cells)).collect();
-        let to_recipient = |(list_line, line): (&'a Line, &Line)| {
+        let to_recipient = |((list_line, line), platform_id): ((&'a Line, &Line), _)| {
             let (id, cell) = (&*list_line.id, &line.cells[id_column]);
             let candidates = rows.range(id..).take_while(|(other, _)| other.starts_with(id));
             let row = candidates.map(|(_, row)| *row).find(|row| names::is_in(&row.id, id))?;
-            Some(Recipient {
-                list_line,
-                cells: exported.get(cell)?,
-                platform_id: parse_platform_id(cell)?,
-                row,
-            })
+            Some(Recipient { list_line, cells: exported.get(cell)?, platform_id, row })
         };
         let list_lines = class.list.iter().flat_map(|list| &list.lines);
-        list_lines.zip(&self.sheet.list.lines).filter_map(to_recipient).collect()
+        let lines = list_lines.zip(&self.sheet.list.lines);
+        lines.zip(self.platform_ids).filter_map(to_recipient).collect()
     }
 }
 
-/// Parses the numeric ID in a cell of the platform's ID column.
-fn parse_platform_id(cell: &str) -> Option<u64> {
-    cell.strip_prefix("Participant ").unwrap_or(cell).parse().ok()
-}
-
 /// The platform ID that determines who receives a feedback file.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Audience {
     /// All students who share the upload with this ID.
-    Upload(u64),
+    Upload(PlatformId),
     /// Only the student with this ID.
-    Student(u64),
+    Student(PlatformId),
 }
 
 /// Decides how to name each feedback file. The course platform uses the IDs in the file name to
@@ -187,9 +180,9 @@ struct FeedbackRouter<'a> {
     /// Whether the assignment may be a group assignment.
     has_groups: bool,
     /// The platform IDs of all students on the platform's student list.
-    listed_ids: BTreeSet<u64>,
+    listed_ids: BTreeSet<&'a PlatformId>,
     /// The summary rows of each upload, keyed by upload ID. Includes rows that are not exported.
-    rows_by_upload: BTreeMap<u64, Vec<&'a Row>>,
+    rows_by_upload: BTreeMap<PlatformId, Vec<&'a Row>>,
 }
 
 /// Describes one feedback file in the zip file: the report to send, and the file name prefix that
@@ -206,18 +199,14 @@ impl<'a> FeedbackRouter<'a> {
     fn new(export: &ExportedLines<'a>, class: &'a Class, recipients: &[Recipient<'a>]) -> Self {
         let importer = export.importer;
         let list = &export.sheet.list;
-        let listed_ids = list
-            .lines
-            .iter()
-            .filter_map(|line| parse_platform_id(&line.cells[export.sheet.id_column]));
         let mut router = Self {
             importer,
             has_groups: false,
-            listed_ids: listed_ids.collect(),
+            listed_ids: export.platform_ids.iter().collect(),
             rows_by_upload: BTreeMap::new(),
         };
         let has_other_upload_id = |recipient: &Recipient<'_>| {
-            router.upload_id(recipient.row).is_some_and(|upload| upload != recipient.platform_id)
+            router.upload_id(recipient.row).is_some_and(|upload| upload != *recipient.platform_id)
         };
         // The platform's student list has the column `Group` only in a group assignment.
         router.has_groups =
@@ -239,18 +228,18 @@ impl<'a> FeedbackRouter<'a> {
             .filter(|_| row.handed_in.platform == Some(self.importer.platform))
     }
 
-    /// Returns the platform's numeric ID for the upload in `row`.
-    fn upload_id(&self, row: &Row) -> Option<u64> {
-        (self.importer.upload_number)(self.origin(row)?)
+    /// Returns the platform's ID for the upload in `row`.
+    fn upload_id(&self, row: &Row) -> Option<PlatformId> {
+        (self.importer.upload_id)(self.origin(row)?)
     }
 
     /// Returns the platform ID of the student who made the upload in `row`, if the platform regards
     /// it as that student's personal upload. Partners then cannot get feedback on the upload.
-    fn personal_owner(&self, row: &Row) -> Option<u64> {
+    fn personal_owner(&self, row: &Row) -> Option<PlatformId> {
         let rows = &self.rows_by_upload[&self.upload_id(row)?];
         let is_personal =
             group_ids(row) == GroupIds::OfMember && rows.iter().any(|row| !is_shared(row));
-        self.origin(row)?.owner_id.parse().ok().filter(|_| is_personal)
+        (self.importer.parse_id)(&self.origin(row)?.owner_id).filter(|_| is_personal)
     }
 
     /// Groups the `recipients` by the feedback file that they would receive.
@@ -262,7 +251,7 @@ impl<'a> FeedbackRouter<'a> {
         for recipient in recipients {
             let upload = self.upload_id(recipient.row).map(Audience::Upload);
             audiences
-                .entry(upload.unwrap_or(Audience::Student(recipient.platform_id)))
+                .entry(upload.unwrap_or_else(|| Audience::Student(recipient.platform_id.clone())))
                 .or_default()
                 .push(recipient);
         }
@@ -274,22 +263,24 @@ impl<'a> FeedbackRouter<'a> {
     fn delivery_for(&self, members: &[&Recipient<'a>]) -> Result<Delivery<'a>, &'static str> {
         let with_group_page = members.iter().find(|member| is_shared(member.row));
         let row = with_group_page.unwrap_or(&members[0]).row;
+        let upload_id = self.upload_id(row);
+        let upload = self.origin(row).zip(upload_id.as_ref());
         let recipients = FeedbackRecipients {
             student_ids: members.iter().map(|member| member.platform_id).collect(),
-            upload: self.origin(row).zip(self.upload_id(row)),
+            upload,
             is_from_platform: row.handed_in.platform == Some(self.importer.platform),
             has_groups: self.has_groups,
         };
         let prefix = (self.importer.feedback_prefix)(&recipients);
-        let Some((origin, upload)) = recipients.upload else {
+        let Some((origin, upload)) = upload else {
             return Ok(Delivery { prefix: prefix?, row, page: OWN_PAGE, shown_as: None });
         };
-        let rows = &self.rows_by_upload[&upload];
-        let is_member = |number| members.iter().any(|member| member.platform_id == number);
-        let owner = origin.owner_id.parse::<u64>().ok();
+        let rows = &self.rows_by_upload[upload];
+        let is_member = |id: &PlatformId| members.iter().any(|member| member.platform_id == id);
+        let owner = (self.importer.parse_id)(&origin.owner_id);
         let has_duplicate_id = rows.iter().any(|other| self.origin(other) != Some(origin));
         let is_outsider_id =
-            owner.is_some_and(|id| self.listed_ids.contains(&id) && !is_member(id));
+            owner.is_some_and(|id| self.listed_ids.contains(&id) && !is_member(&id));
         if group_ids(row) == GroupIds::Separate && (has_duplicate_id || is_outsider_id) {
             return Err("the platform uses this upload's ID for another student or group too, so \
                         the file could reach the wrong person");

@@ -19,8 +19,7 @@ use reports::units::plural;
 
 use crate::answers::Answers;
 use crate::facts::{ExportHistory, Facts};
-use crate::lookup::participant_number;
-use crate::platform::Importer;
+use crate::platform::{Importer, PlatformId};
 use crate::sheet::{Sheet, to_csv};
 use crate::{Error, Result};
 use feedback::{ExportedLines, Feedback};
@@ -48,6 +47,8 @@ pub struct Export {
     importer: &'static Importer,
     history: ExportHistory,
     sheet: Sheet,
+    /// The platform's ID for each line of `sheet`.
+    platform_ids: Vec<PlatformId>,
     /// The cells of each student's line in the grade file.
     lines: Vec<Vec<String>>,
 }
@@ -64,8 +65,12 @@ impl Export {
     /// can import comments, also generates a comment for each student. The comments are added to
     /// the grade file, or to a second CSV file in the result.
     pub fn add_feedback(&mut self, class: &Class, out: &Path) -> Feedback {
-        let lines =
-            ExportedLines { importer: self.importer, sheet: &self.sheet, cells: &self.lines };
+        let lines = ExportedLines {
+            importer: self.importer,
+            sheet: &self.sheet,
+            platform_ids: &self.platform_ids,
+            cells: &self.lines,
+        };
         let recipients = lines.recipients(class);
         let mut feedback = feedback::pack(&lines, class, &recipients, out);
         if let Some(comments) = comments::generate(&lines, class, &recipients, out) {
@@ -87,37 +92,32 @@ impl Importer {
         format!("{}.csv", self.name)
     }
 
-    /// Builds the table that the course platform will import, without the grades. Fails if the
-    /// grader cannot determine the assignment, its maximum points, or a student's ID on the
-    /// platform.
-    fn checked_sheet(&self, class: &Class) -> Result<Sheet> {
-        let sheet = (self.build_sheet)(class)?;
+    /// Returns the platform's ID for each line of `sheet`. Fails if an ID is invalid, or differs
+    /// from the student's ID in the download.
+    fn checked_ids(&self, class: &Class, sheet: &Sheet) -> Result<Vec<PlatformId>> {
         let Self { name: flag, platform, .. } = *self;
         let user_ids =
             class.submissions.iter().filter(|row| row.handed_in.platform == Some(platform));
         let user_ids: BTreeMap<&str, &str> =
             user_ids.filter_map(|row| Some((&*row.id, row.handed_in.user.as_deref()?))).collect();
-        for Line { id, cells } in &sheet.list.lines {
+        let checked_id = |Line { id, cells }: &Line| {
             let cell = &cells[sheet.id_column];
-            let number = cell.strip_prefix("Participant ").unwrap_or(cell);
-            let reason = match user_ids.get(&**id) {
-                _ if number.parse::<u64>().is_err() => {
-                    format!("`{cell}` in the student list is not a valid {platform} ID")
-                }
-                Some(user) if participant_number(user) != participant_number(cell) => {
+            let reason = match ((self.parse_id)(cell), user_ids.get(&**id)) {
+                (None, _) => format!("`{cell}` in the student list is not a valid {platform} ID"),
+                (Some(listed), Some(user)) if (self.parse_id)(user).as_ref() != Some(&listed) => {
                     format!(
                         "a student has the ID {user} in the download, but the ID `{cell}` in the \
                          student list"
                     )
                 }
-                _ => continue,
+                (Some(listed), _) => return Ok(listed),
             };
-            return Err(Error::input(format!(
+            Err(Error::input(format!(
                 "--export {flag}: {reason}. Download this assignment's student list again, and do \
                  not save the file from a spreadsheet program"
-            )));
-        }
-        Ok(sheet)
+            )))
+        };
+        sheet.list.lines.iter().map(checked_id).collect()
     }
 
     /// Returns the warnings about the students who are `left_out` of the export, whose grade is
@@ -169,7 +169,8 @@ impl Importer {
         facts: &Facts,
         answers: &Answers,
     ) -> Result<Export> {
-        let sheet = self.checked_sheet(class)?;
+        let sheet = (self.build_sheet)(class)?;
+        let platform_ids = self.checked_ids(class, &sheet)?;
         let class_max = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
         let WantedGrades { changes, mut left_out, unlisted_rows, mut warnings } =
             WantedGrades::new(self, class, &sheet);
@@ -205,7 +206,11 @@ impl Importer {
             importer: self,
             history,
             sheet,
+            platform_ids,
             lines,
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,5 +1,6 @@
 //! Defines the supported course platforms. To add a platform, write a module for it and list it in
-//! [`ALL`]. If the platform imports grades, also add its name to the values of `--export`.
+//! [`ALL`]. If the platform imports grades, also add a variant to `cli::Gradebook` in
+//! `grader-core`. The compiler then reports what else the export needs.
 
 mod canvas;
 mod gradescope;
@@ -8,7 +9,7 @@ pub mod pattern;
 
 use class_late_work::time::Moment;
 use class_ledger::policy::SubmissionStatus;
-use reports::class::HandedIn;
+use reports::class::{self, HandedIn};
 
 use crate::file_name::ParsedName;
 use crate::platform::CellsByHeading;
@@ -26,6 +27,20 @@ pub fn importers() -> Vec<&'static Importer> {
         ALL.iter().filter_map(|platform| platform.importer.as_ref()).collect();
     importers.sort_by_key(|importer| importer.name);
     importers
+}
+
+/// Returns the importer of the platform `id`.
+///
+/// # Panics
+/// Panics if the platform is not in [`ALL`], or has no importer. Call this function in a `const`
+/// block, so that the compiler reports either mistake.
+pub const fn importer(id: class::Platform) -> &'static Importer {
+    let mut index = 0;
+    while ALL[index].id as u8 != id as u8 {
+        index += 1;
+        assert!(index < ALL.len(), "the platform is missing from `platforms::ALL`");
+    }
+    ALL[index].importer.as_ref().expect("the platform has no importer")
 }
 
 /// Parses the submission status and the extended deadline from a student's `cells` in the student

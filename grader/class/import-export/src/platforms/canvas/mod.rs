@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use protocol::harmless;
 use reports::class::{self, Origin};
 
-use crate::platform::{FeedbackRecipients, GroupIds, Identity, Importer, Platform};
+use crate::platform::{FeedbackRecipients, GroupIds, Identity, Importer, Platform, PlatformId};
 use crate::table::column::Column;
 use crate::upload::{Part, Upload};
 
@@ -33,7 +33,8 @@ pub(super) static PLATFORM: Platform = Platform {
         renames_feedback: true,
         recognizes_list: gradebook::is_gradebook,
         build_sheet: gradebook::build_sheet,
-        upload_number: |origin| Some(origin.file_id),
+        parse_id: PlatformId::parse_number,
+        upload_id: |origin| Some(PlatformId::new(origin.file_id.to_string())),
         feedback_prefix,
     }),
     ..Platform::PLAIN
@@ -86,13 +87,15 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
     } else {
         "the student has no upload on Canvas to which the feedback could be attached"
     })?;
-    match origin.owner_id.parse::<u64>() {
-        Ok(owner) if recipients.student_ids.contains(&owner) => {
+    match PlatformId::parse_number(&origin.owner_id) {
+        Some(owner) if recipients.student_ids.contains(&&owner) => {
             Ok(format!("student_{owner}_{file}_"))
         }
-        Ok(_) => Err("the upload was made from another Canvas account, and Canvas would send the \
-                      feedback to that account"),
+        Some(_) => {
+            Err("the upload was made from another Canvas account, and Canvas would send the \
+                        feedback to that account")
+        }
         // With anonymous grading, the owner's ID is not a number but looks like `anon_xY3z1`.
-        Err(_) => Ok(format!("{}_{file}_", origin.owner_id)),
+        None => Ok(format!("{}_{file}_", origin.owner_id)),
     }
 }

@@ -10,7 +10,7 @@ use regex_lite::Regex;
 use reports::class;
 
 use crate::file_name::{ParsedName, compile_regex};
-use crate::platform::{FeedbackRecipients, GroupIds, Identity, Importer, Platform};
+use crate::platform::{FeedbackRecipients, GroupIds, Identity, Importer, Platform, PlatformId};
 use crate::table::column::Column;
 use crate::upload::Upload;
 
@@ -34,7 +34,8 @@ pub(super) static PLATFORM: Platform = Platform {
         renames_feedback: false,
         recognizes_list: worksheet::is_worksheet,
         build_sheet: worksheet::build_sheet,
-        upload_number: |origin| origin.owner_id.parse().ok(),
+        parse_id,
+        upload_id: |origin| parse_id(&origin.owner_id),
         feedback_prefix,
     }),
     ..Platform::PLAIN
@@ -61,6 +62,11 @@ fn set_origins(uploads: &mut [&mut Upload]) {
     for upload in uploads {
         upload.handed_in.origin = upload.people.first().map(|person| Box::new(person.to_origin()));
     }
+}
+
+/// Parses a participant's number. The worksheet writes the number as in "Participant 12".
+fn parse_id(text: &str) -> Option<PlatformId> {
+    PlatformId::parse_number(text.strip_prefix("Participant ").unwrap_or(text))
 }
 
 fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'static str> {
