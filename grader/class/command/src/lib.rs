@@ -111,6 +111,8 @@ mod histories;
 #[cfg(test)]
 mod roster_tests;
 #[cfg(test)]
+mod simulation;
+#[cfg(test)]
 mod stored_key_tests;
 #[cfg(test)]
 mod terms;

@@ -1,6 +1,6 @@
 //! Tests `grader class` on a sample of the randomly generated semesters from the ledger's tests.
 //! The test uses real downloads, git clones and tables. Only building and running the submissions
-//! is faked.
+//! is faked. It thereby checks that the readers put into the ledger what the ledger's tests assume.
 
 #[path = "../../ledger/tests/terms/events.rs"]
 mod events;
@@ -8,53 +8,48 @@ mod events;
 mod story;
 
 use std::fmt::Write as _;
+use std::fs;
 use std::io::Write as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
-use std::{env, fs};
+use std::process::Stdio;
 
 use class_ledger::policy::Counts;
-use reports::class::{Class, ListedHandIn, Row};
+use reports::class::{ListedHandIn, Row};
+use testkit::class::{canvas_file_name, moodle_folder_name};
 
 use self::events::{Download, END, Twist, WrongDownload};
 use self::story::{BRANCH, LAST_DAY, Platform, STAFF, Settings, Team, Term, Version, time};
-use crate::exit::{CLASS_UNFINISHED, PASSED};
 use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{self, library_source};
-use crate::histories::{run_in_subprocesses, worker_seeds};
+use crate::histories::fake_examiner::library_source;
+use crate::simulation::{self, write};
 
 #[test]
 #[ignore = "slow"]
 fn class_command_gives_the_expected_grades_in_random_semesters() {
-    let Some(seeds) = worker_seeds(testkit::campaign::sample_or_full(40, 120), 1) else {
-        return run_in_subprocesses(
-            "terms::class_command_gives_the_expected_grades_in_random_semesters",
-        );
-    };
-    for seed in seeds {
-        let term = Term::draw(seed);
-        let rows = grade_term(&term, &seed.to_string());
-        assert_eq!(rows.len(), term.truths().len(), "{term:?}");
-        for (truth, row) in term.truths().iter().zip(rows) {
-            let grace_days = row.grace.map_or(0, |days| days.used);
-            truth.check(row.score.points, grace_days, &row.questions, &term);
-        }
+    simulation::check_seeds(
+        "terms::class_command_gives_the_expected_grades_in_random_semesters",
+        testkit::campaign::sample_or_full(40, 120),
+        check_term,
+    );
+}
+
+fn check_term(seed: u64) {
+    let term = Term::draw(seed);
+    let rows = grade_term(&term, format!("LAB_CLASS={seed}\n{term:?}\n"));
+    assert_eq!(rows.len(), term.truths().len(), "{term:?}");
+    for (truth, row) in term.truths().iter().zip(rows) {
+        let grace_days = row.grace.map_or(0, |days| days.used);
+        truth.check(row.score.points, grace_days, &row.questions, &term);
     }
 }
 
 /// Runs `grader class` at each grading time of `term`, which is a randomly generated semester. All
-/// files are written to the new directory `folder`. Returns the rows of the final summary.
-fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
-    fs::create_dir(folder).and_then(|()| env::set_current_dir(folder)).expect("a folder");
+/// files are written to the current directory. Returns the rows of the final summary. If a command
+/// fails, panics with `log` and the commands so far.
+fn grade_term(term: &Term, mut log: String) -> Vec<Row> {
     write_package("starter", Version::default());
-    let run_class = |extra_args: &str| {
-        let args = format!(
-            "class s --count 1 --seed 1 --list list.csv --exceptions ex.csv --out grades \
-             {extra_args}"
-        );
-        let outcome = fake_examiner::run_class(&args);
-        assert!(matches!(outcome, Ok(PASSED | CLASS_UNFINISHED)), "{outcome:?}\n{term:?}");
-        Class::read("grades".as_ref()).expect("a summary").submissions
+    let mut run_class = |extra_args: &str| {
+        let args = format!("--list list.csv --exceptions ex.csv {extra_args}");
+        simulation::run_class("grades", &args, &mut log).submissions
     };
     let mut rows = Vec::new();
     for &(hour, settings) in &term.calls {
@@ -85,7 +80,6 @@ fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
             first_row += team.extensions.len();
         }
     }
-    env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
     rows
 }
 
@@ -119,14 +113,8 @@ fn is_from_wrong_download(upload: &ListedHandIn) -> bool {
     upload.options.iter().any(|option| option.arguments.starts_with("--withdraw download"))
 }
 
-fn write(file: &str, text: &str) {
-    fs::create_dir_all(Path::new(file).parent().expect("a folder")).expect("made");
-    fs::write(file, text).expect("written");
-}
-
 fn write_package(folder: &str, version: Version) {
-    write(&format!("{folder}/Cargo.toml"), MANIFEST);
-    write(&format!("{folder}/src/lib.rs"), &library_source(version.passes, version.number));
+    simulation::write_package(folder, version.passes, version.number);
 }
 
 fn write_settings(settings: Settings, platform: Platform) {
@@ -143,7 +131,7 @@ fn write_settings(settings: Settings, platform: Platform) {
         (platform == Platform::Attempts, "file-names = '{login}+{time}+{file}'".to_owned()),
     ];
     text.extend(lines.into_iter().filter(|(is_set, _)| *is_set).map(|(_, line)| line + "\n"));
-    write("./grader.toml", &text);
+    write("grader.toml", &text);
 }
 
 /// Writes the input files of `grader class`: the students' uploads and git clones, the student
@@ -171,11 +159,10 @@ fn write_download(term: &Term, download: Download) {
             for upload in term.uploads_in(download, number, member) {
                 let folder = match platform {
                     Platform::Canvas => {
-                        let late = if upload.hour > 0 { "_LATE" } else { "" };
                         let serial = (upload.hour + 1000) * 10 + (number as u64).cast_signed();
-                        format!("{}{late}_{id}_{serial}_raft", name.to_lowercase())
+                        canvas_file_name(&name, upload.hour > 0, id, serial, "raft")
                     }
-                    Platform::Moodle => format!("{name}_{id}_assignsubmission_file"),
+                    Platform::Moodle => moodle_folder_name(&name, id),
                     _ => format!("{login}+{}+raft", time(upload.hour).as_second()),
                 };
                 write_package(&format!("class/{folder}"), upload.version);
@@ -191,8 +178,8 @@ fn write_download(term: &Term, download: Download) {
             let _ = writeln!(exceptions, "{login},{stated_time},{due}");
         }
     }
-    write("./list.csv", &list);
-    write("./ex.csv", &exceptions);
+    write("list.csv", &list);
+    write("ex.csv", &exceptions);
 }
 
 /// Creates a git repository in `folder` with the commits and branches that `team` has at `hour`.
@@ -238,10 +225,7 @@ fn write_clone(team: &Team, folder: &str, hour: i64) {
         ("branch -q -D draft", ""),
         ("reset -q --hard", ""),
     ] {
-        let mut git = Command::new("git");
-        git.current_dir(folder).args(args.split(' ')).stdin(Stdio::piped());
-        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
-        let mut child = git.spawn().expect("git");
+        let mut child = simulation::git(folder, args).stdin(Stdio::piped()).spawn().expect("git");
         child.stdin.take().expect("a pipe").write_all(input.as_bytes()).expect("written");
         assert!(child.wait().expect("ended").success(), "git {args}");
     }

@@ -1,12 +1,14 @@
 //! Grades randomly generated classes whose correct grades are known. Each class uses the download
 //! format of one platform, and includes irregularities that real students cause.
 //!
-//! Set `LAB_CLASSES=20` to generate 20 classes per format.
+//! Among the [simulators](testkit::class), only this one runs the real command, which builds and
+//! tests the submissions. It is also the only one with archives and unreadable files, and with the
+//! formats of Blackboard, Brightspace and Autolab. Each seed produces one class per format.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use testkit::class::{Dice, canvas_file_name, moodle_folder_name};
 
 use super::gradebooks::{read_canvas_export, read_moodle_export};
 use super::repositories::{add_commits, run_git};
@@ -137,19 +139,16 @@ fn generate_students(
     is_disturbed: bool,
 ) -> Vec<Student> {
     let (mut unused, mut students) = (shape.possible_disturbances(), Vec::<Student>::new());
+    let mut dice = Dice::new(seed).fork(shape as u64);
     for number in 0..size {
-        let random_below = |label: &str, bound: usize| {
-            xxh3_64_with_seed(format!("{shape:?} {number} {label}").as_bytes(), seed) as usize
-                % bound
-        };
         let mut disturbance = D::None;
         if is_disturbed && number % 3 > 0 && !unused.is_empty() {
-            disturbance = unused.swap_remove(random_below("disturbance", unused.len()));
+            disturbance = unused.swap_remove(dice.below(unused.len()));
         }
-        let first = ["Ann", "José", "Wei", "Mary-Ann", "Oğuz"][random_below("name", 5)];
+        let first = dice.one_of(&["Ann", "José", "Wei", "Mary-Ann", "Oğuz"]);
         let last: String = number.to_string().bytes().map(|digit| char::from(digit + 49)).collect();
         let name = format!("{first} O'L{last}");
-        let mut outcome = ["good", "half"][random_below("way", 2)];
+        let mut outcome = dice.one_of(&["good", "half"]);
         let mut team = None;
         if matches!(disturbance, D::Partner | D::UnlistedPartner) {
             let is_free =
@@ -184,17 +183,21 @@ fn path_in_download(
     match shape {
         S::Canvas => {
             let name = name.split(' ').rev().collect::<String>().replace(['\'', '-'], "");
-            let late = if day > 1 { "_LATE" } else { "" };
-            format!(
-                "{}{late}_{id}_{}_{file_name}",
-                team.unwrap_or(name).to_lowercase(),
-                9000 + 2 * id + file_index
+            canvas_file_name(
+                &team.unwrap_or(name),
+                day > 1,
+                id,
+                9000 + 2 * id + file_index,
+                file_name,
             )
         }
-        S::Moodle => match student.team {
-            Some(team) => format!("Team {team}_{}_assignsubmission_file/{file_name}", 499 + team),
-            None => format!("{name}_{id}_assignsubmission_file/{file_name}"),
-        },
+        S::Moodle => {
+            let folder = match student.team {
+                Some(team) => moodle_folder_name(&format!("Team {team}"), 499 + team),
+                None => moodle_folder_name(name, id),
+            };
+            format!("{folder}/{file_name}")
+        }
         S::Gradescope => format!("submission_{id}{attempt}/{file_name}"),
         S::Blackboard => {
             format!("Lab_3_{login}_attempt_2026-12-0{day}-0{attempt}-00-00_{file_name}")
@@ -318,11 +321,11 @@ fn class_list_csv(shape: DownloadShape, students: &[Student]) -> String {
 
 fn check_generated_classes(shape: DownloadShape) {
     let dir = dir_with_toolkit();
-    let classes = std::env::var("LAB_CLASSES").map_or(1, |value| value.parse().expect("a number"));
-    let size = if shape == S::Repositories && classes == 1 { 20 } else { 300 };
+    let seeds = testkit::class::seeds(1);
+    let size = if shape == S::Repositories && seeds.clone().count() == 1 { 20 } else { 300 };
     let ordinary = write_class(&dir, shape, &generate_students(shape, 0, size, false));
     run_for_output(&dir, &format!("{ordinary} --no-run"), 0);
-    for seed in 0..classes {
+    for seed in seeds {
         let students =
             generate_students(shape, seed, if shape == S::Repositories { 8 } else { 12 }, true);
         let output = grader(&dir, &write_class(&dir, shape, &students)).output().expect("it ran");

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::fs;
 
-use super::fake_examiner::library_source;
+use testkit::class::{canvas_file_name, moodle_folder_name};
+
+use crate::simulation::{write, write_package};
 
 pub(crate) const MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
 pub(super) const NAMES: [&str; 4] = ["Ann Lee", "Bob Ohm", "Cyd Wulf", "Dee Fox"];
@@ -87,9 +89,7 @@ impl Course {
                 |is_private| student.uploads.iter().rfind(|upload| upload.is_private == is_private);
             for work in [false, true].into_iter().filter_map(last_of) {
                 let folder = format!("class/{}", self.upload_folder(index, work));
-                fs::create_dir_all(format!("{folder}/src")).expect("a folder");
-                write(&format!("{folder}/Cargo.toml"), MANIFEST);
-                write(&format!("{folder}/src/lib.rs"), &library_source(work.passes, work.version));
+                write_package(folder, work.passes, work.version);
                 let (name, email) = if work.is_private {
                     (format!("Private {index}"), format!("p{index}@example.org"))
                 } else {
@@ -128,11 +128,10 @@ impl Course {
         let (id, name, version) = (self.platform_id(index), NAMES[index], work.version);
         match self.platform {
             Platform::Canvas => {
-                let name = name.split(' ').rev().collect::<String>().to_lowercase();
-                let late = if work.days_late > 0 { "_LATE" } else { "" };
-                format!("{name}{late}_{id}_{}_raft", 9000 + version)
+                let owner: String = name.split(' ').rev().collect();
+                canvas_file_name(&owner, work.days_late > 0, id, 9000 + version, "raft")
             }
-            Platform::Moodle => format!("{name}_{id}_assignsubmission_file"),
+            Platform::Moodle => moodle_folder_name(name, id),
             Platform::Gradescope => format!("submission_{version}"),
         }
     }
@@ -169,8 +168,4 @@ impl Course {
         }
         write("list.csv", &text);
     }
-}
-
-fn write(file: &str, text: &str) {
-    fs::write(file, text).expect("written");
 }

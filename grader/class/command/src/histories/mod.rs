@@ -4,8 +4,11 @@
 //!
 //! After each step, every exported grade must be correct. The results must also match a fresh
 //! grading with the same files and answers, except in rows that have an unanswered question for the
-//! instructor. Set `LAB_HISTORIES=N` to run N histories, or `LAB_HISTORY=SEED` to run the histories
-//! of one seed.
+//! instructor. Each seed produces ten histories.
+//!
+//! Among the [simulators](testkit::class), only this one imports exports into a gradebook, and so
+//! can check that a later export keeps the grades that were entered by hand. It is also the only
+//! one with shards, students who enrol or leave, and several assignments.
 
 pub(crate) mod course;
 pub(crate) mod fake_examiner;
@@ -15,15 +18,15 @@ mod work;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::{env, fs};
 
 use reports::class::{Class, Question, Row, Status, Topic};
 use testkit::campaign;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use testkit::class::Dice;
 
 use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
+use crate::simulation::{self, replace_files};
 use course::{Course, NAMES, Platform, Student, Upload};
 
 /// Number of branches into which a test history (a random sequence of course events) splits at each
@@ -75,8 +78,7 @@ const WEIGHTED_STEPS: [Step; 18] = {
 
 #[derive(Clone)]
 struct History {
-    seed: u64,
-    draw_count: u64,
+    dice: Dice,
     version_count: usize,
     course: Course,
     /// The number `N` of the current grades folder, `grades-N`.
@@ -96,64 +98,27 @@ struct History {
 #[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_correct_after_random_course_events() {
-    let Some(seeds) =
-        worker_seeds(campaign::sample_or_full(100, 2000), FORKS_PER_STEP.iter().product())
-    else {
-        return run_in_subprocesses(
-            "histories::every_exported_grade_is_correct_after_random_course_events",
-        );
-    };
-    let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
+    let exported_by_seed = simulation::check_seeds(
+        "histories::every_exported_grade_is_correct_after_random_course_events",
+        campaign::sample_or_full(10, 200),
+        History::check,
+    );
+    let seed_count = exported_by_seed.len();
+    let exported: usize = exported_by_seed.iter().sum();
     // Require a minimum number of exported grades. Without this check, the test would pass if the
     // grader marked every submission for review and exported nothing.
-    assert!(seeds.len() < 5 || exported > seeds.len() * 25, "only {exported} grades");
-}
-
-/// Returns the seeds that this worker process must test, or `None` in the parent process.
-/// `default_count` is the total number of histories unless `LAB_HISTORIES` overrides it. Each seed
-/// produces `per_seed` histories.
-pub(crate) fn worker_seeds(default_count: u64, per_seed: u64) -> Option<Vec<u64>> {
-    let number = |name| env::var(name).ok().map(|text: String| text.parse().expect("a number"));
-    let seed_count = number("LAB_HISTORIES").unwrap_or(default_count).div_ceil(per_seed);
-    let seeds = (number("LAB_FIRST_HISTORY")?..seed_count).step_by(runner::shares::cores());
-    Some(number("LAB_HISTORY").map_or(seeds.collect(), |seed| vec![seed]))
-}
-
-/// Runs `test` in one subprocess per CPU core. Separate processes are needed because `grader class`
-/// prints output and uses the current directory.
-pub(crate) fn run_in_subprocesses(test: &str) {
-    let cores = runner::shares::cores() as u64;
-    let start = |first: u64| {
-        // Prefer a folder in memory, because each invocation waits for its writes to reach the
-        // disk.
-        let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
-        let folder = folder.expect("a folder");
-        let output = fs::File::create(folder.path().join("output")).expect("a file");
-        let mut command = Command::new(env::current_exe().expect("this test"));
-        command.args(["--include-ignored", "--exact", test]);
-        command.env("LAB_FIRST_HISTORY", first.to_string()).current_dir(folder.path());
-        (command.stdout(output).stderr(Stdio::null()).spawn().expect("started"), folder)
-    };
-    for (mut process, folder) in (0..cores).map(start).collect::<Vec<_>>() {
-        let has_passed = process.wait().expect("ended").success();
-        let output = fs::read_to_string(folder.path().join("output")).expect("its output");
-        let failure = output.split_once("\nfailures:").map_or("", |(_, failure)| failure);
-        assert!(has_passed && output.contains("test result: ok. 1 passed"), "{failure}");
-    }
+    assert!(seed_count < 5 || exported > seed_count * 25, "only {exported} grades");
 }
 
 impl History {
     /// Runs and checks all test histories for `seed`. Returns the total number of exported grades.
     fn check(seed: u64) -> usize {
-        let folder = seed.to_string();
-        fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
         let platform =
             [Platform::Canvas, Platform::Moodle, Platform::Gradescope][seed as usize % 3];
         let students = [true, true, true, false]
             .map(|is_enrolled| Student { is_enrolled, ..Student::default() });
         let mut history = Self {
-            seed,
-            draw_count: 0,
+            dice: Dice::new(seed),
             version_count: 0,
             course: Course { platform, lab: 1, first_test_points: 1, students },
             out_number: 0,
@@ -162,13 +127,11 @@ impl History {
             summary: None,
             exported: BTreeMap::new(),
             memory: remembered::ExpectedMemory::default(),
-            log: format!("LAB_HISTORY={seed}, on {platform:?}\n"),
+            log: format!("LAB_CLASS={seed}, on {platform:?}\n"),
         };
         history.begin_lab();
         history.course.write_list();
-        let exported = history.grade_and_check("") + history.run_steps(&FORKS_PER_STEP);
-        env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
-        exported
+        history.grade_and_check("") + history.run_steps(&FORKS_PER_STEP)
     }
 
     /// Continues the test history from the files in the current directory. `forks` contains the
@@ -184,8 +147,8 @@ impl History {
                 replace_files(saved.as_ref(), here);
             }
             let mut history = self.clone();
-            history.seed = xxh3_64_with_seed(&branch.to_le_bytes(), self.seed);
-            let step = WEIGHTED_STEPS[history.random_below(WEIGHTED_STEPS.len())];
+            history.dice = self.dice.fork(branch);
+            let step = history.dice.one_of(&WEIGHTED_STEPS);
             let _ = writeln!(history.log, "{step:?}");
             let args = history.apply_step(step);
             let exported = history.grade_and_check(&args);
@@ -195,11 +158,6 @@ impl History {
         (0..*branch_count).map(run_branch).sum()
     }
 
-    fn random_below(&mut self, bound: usize) -> usize {
-        self.draw_count += 1;
-        xxh3_64_with_seed(&self.draw_count.to_le_bytes(), self.seed) as usize % bound
-    }
-
     fn begin_lab(&mut self) {
         for student in &mut self.course.students {
             let Student { is_enrolled, has_left, grades, .. } = student.clone();
@@ -207,7 +165,7 @@ impl History {
         }
         // The first student always submits, because the grader rejects a class in which too few
         // uploads match the student list.
-        let absent = 1 + self.random_below(6);
+        let absent = 1 + self.dice.below(6);
         let stays = self.course.students.each_ref().map(|student| !student.has_left);
         (0..NAMES.len())
             .filter(|index| *index != absent && stays[*index])
@@ -218,12 +176,12 @@ impl History {
         self.version_count += 1;
         let previous_days_late =
             self.course.students[index].uploads.last().map_or(0, |work| work.days_late);
-        let days_late = (previous_days_late + [0, 0, 0, 1, 2][self.random_below(5)]).min(5);
+        let days_late = (previous_days_late + self.dice.one_of(&[0, 0, 0, 1, 2])).min(5);
         let may_be_private = self.course.platform == Platform::Gradescope && index > 0;
-        let is_private = may_be_private && self.random_below(4) == 0;
+        let is_private = may_be_private && self.dice.one_in(4);
         let work = Upload {
             version: self.version_count,
-            passes: self.random_below(3),
+            passes: self.dice.below(3),
             days_late,
             is_private,
         };
@@ -234,7 +192,7 @@ impl History {
     /// `grader class` invocation.
     fn apply_step(&mut self, step: Step) -> String {
         let (index, number, lab) =
-            (self.random_below(NAMES.len() - 1), self.random_below(3), self.course.lab);
+            (self.dice.below(NAMES.len() - 1), self.dice.below(3), self.course.lab);
         let student = &mut self.course.students[index];
         match step {
             Step::HandIn => self.hand_in(index),
@@ -253,7 +211,7 @@ impl History {
             Step::ImportLate => self.import_oldest_export(),
             Step::Leave => self.leave(index, number),
             Step::EditGradebook => {
-                student.grades.insert(lab, 0.5 + self.draw_count as f64);
+                student.grades.insert(lab, 0.5 + self.dice.draw_count() as f64);
                 student.has_manual_grade = true;
                 self.download_list();
             }
@@ -313,7 +271,7 @@ impl History {
         let has_choice =
             |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
         let owners: Vec<usize> = rows.iter().map(|row| self.owner_index(row)).collect();
-        let keeps_grade = self.random_below(2) == 0;
+        let keeps_grade = self.dice.one_in(2);
         if has_choice("repair") {
             return Some(self.course.students[owners[0]].choose_repair().to_owned());
         }
@@ -367,22 +325,16 @@ impl History {
     /// Runs `grader class` with the additional arguments `args`. Returns `None` if the command
     /// fails with a usage error.
     fn run_class(&mut self, args: &str) -> Option<()> {
-        let mut command_line = format!("class s --count 1 --seed 1 {args}");
+        let mut args = args.to_owned();
         if self
             .course
             .students
             .iter()
             .any(|student| student.timed_upload.is_some() || student.manual_points.is_some())
         {
-            command_line += " --exceptions exceptions.csv";
+            args += " --exceptions exceptions.csv";
         }
-        let outcome = fake_examiner::run_class(&command_line);
-        let _ = writeln!(
-            self.log,
-            "  {command_line}: {:?}",
-            outcome.as_ref().map_err(|stop| &stop.message)
-        );
-        match outcome {
+        match simulation::try_run_class(&args, &mut self.log) {
             Ok(PASSED | CLASS_UNFINISHED) => Some(()),
             Err(stop) if stop.code == USAGE => None,
             _ => panic!("{}", self.log),
@@ -494,22 +446,6 @@ impl History {
                 _ => true,
             };
             assert!(agrees, "{}{row:?}\nbut at first\n{fresh:?}", self.log);
-        }
-    }
-}
-
-/// Replaces the content of the folder `to` with a copy of the content of the folder `from`.
-fn replace_files(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("a folder");
-    for old in fs::read_dir(to).expect("a folder").flatten().map(|entry| entry.path()) {
-        fs::remove_file(&old).or_else(|_| fs::remove_dir_all(&old)).expect("removed");
-    }
-    for entry in fs::read_dir(from).expect("a folder").flatten() {
-        let (from, to) = (entry.path(), to.join(entry.file_name()));
-        if from.is_dir() {
-            replace_files(&from, &to);
-        } else {
-            fs::copy(from, to).expect("copied");
         }
     }
 }

@@ -6,9 +6,10 @@ use std::path::Path;
 
 use reports::class::Class;
 
+use super::History;
 use super::course::{Student, Upload};
 use super::fake_examiner::library_source;
-use super::{History, replace_files};
+use crate::simulation::replace_files;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Repair {

@@ -8,21 +8,23 @@
 //! - Each answer results in the grade that was displayed for it.
 //! - A row without unanswered questions has at least the points of every eligible version.
 //! - A commit that is too late changes nothing, and no step changes another student's row.
+//!
+//! Among the [simulators](testkit::class), only this one does not decide in advance which work is
+//! meant to count. It can therefore draw any history, and let git compute the merges. It is also
+//! the only one that compares each answer's displayed grade with the resulting grade.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::fs;
 use std::path::Path;
-use std::process::Command;
-use std::{env, fs};
 
 use reports::class::{Class, Question};
 use testkit::campaign;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use testkit::class::Dice;
 
 use super::course::MANIFEST;
-use super::fake_examiner::{self, library_source};
-use super::{run_in_subprocesses, worker_seeds};
-use crate::exit::{CLASS_UNFINISHED, PASSED};
+use super::fake_examiner::library_source;
+use crate::simulation::{self, write};
 
 const STUDENTS: [&str; 2] = ["ann", "bob"];
 const BRANCHES: [&str; 3] = ["main", "lab3", "try"];
@@ -33,8 +35,7 @@ const LATE_SETTINGS: &str =
     "[late]\ndue = '2026-12-01 23:59'\ntime-zone = 'UTC'\npenalty = 10\ndays = 3\n";
 
 struct History {
-    seed: u64,
-    draw_count: u64,
+    dice: Dice,
     has_repositories: bool,
     /// The index of the current step. It is also used as the hour of the step's commits.
     step: usize,
@@ -51,33 +52,36 @@ type RowsByStudent = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 #[test]
 #[ignore = "slow"]
 fn grader_finds_the_best_submitted_version_in_random_git_histories() {
-    let Some(seeds) = worker_seeds(campaign::sample_or_full(8, 24), 1) else {
-        return run_in_subprocesses(
-            "histories::work::grader_finds_the_best_submitted_version_in_random_git_histories",
-        );
-    };
-    let questions: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
-    assert!(seeds.len() < 6 || questions >= seeds.len(), "only {questions} questions");
+    let questions_by_seed = simulation::check_seeds(
+        "histories::work::grader_finds_the_best_submitted_version_in_random_git_histories",
+        campaign::sample_or_full(8, 24),
+        History::check,
+    );
+    let seed_count = questions_by_seed.len();
+    let questions: usize = questions_by_seed.iter().sum();
+    assert!(seed_count < 6 || questions >= seed_count, "only {questions} questions");
 }
 
 impl History {
     /// Runs and checks the test history for `seed`. Returns the number of distinct questions that
     /// the grader asked.
     fn check(seed: u64) -> usize {
-        let folder = seed.to_string();
-        fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
-        let (has_repositories, log) = (!seed.is_multiple_of(4), format!("LAB_HISTORY={seed}\n"));
-        let mut history =
-            Self { seed, draw_count: 0, has_repositories, step: 0, passing_tests: [].into(), log };
-        fs::write("grader.toml", if has_repositories { LATE_SETTINGS } else { "" })
-            .expect("written");
+        let has_repositories = !seed.is_multiple_of(4);
+        let mut history = Self {
+            dice: Dice::new(seed),
+            has_repositories,
+            step: 0,
+            passing_tests: [].into(),
+            log: format!("LAB_CLASS={seed}\n"),
+        };
+        write("grader.toml", if has_repositories { LATE_SETTINGS } else { "" });
         for student in STUDENTS {
             history.hand_in(student, "main");
         }
         let (mut class, mut asked_ids) = (history.run_class("grades", ""), Vec::new());
         for (step, day) in STEP_DAYS.into_iter().enumerate() {
             history.step = step;
-            let student = STUDENTS[history.random_below(5) / 4];
+            let student = STUDENTS[history.dice.below(5) / 4];
             let mut before = rows_by_student(&class);
             history.apply_random_change(student);
             class = history.run_class("grades", "");
@@ -101,7 +105,7 @@ impl History {
                     .rev()
                     .zip(points)
                     .max_by(|a, b| a.1.unwrap_or(-1.0).total_cmp(&b.1.unwrap_or(-1.0)));
-                if let Some((best, _)) = best.filter(|_| history.random_below(3) > 0) {
+                if let Some((best, _)) = best.filter(|_| history.dice.below(3) > 0) {
                     let _ = write!(args, " --answer {}={}", question.id, best.choice);
                 }
             }
@@ -110,17 +114,11 @@ impl History {
             }
             history.check_points(&class);
         }
-        env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
         asked_ids.len()
     }
 
-    fn random_below(&mut self, bound: usize) -> usize {
-        self.draw_count += 1;
-        xxh3_64_with_seed(&self.draw_count.to_le_bytes(), self.seed) as usize % bound
-    }
-
     fn apply_random_change(&mut self, student: &'static str) {
-        let (kind, branch) = (self.random_below(8), BRANCHES[self.random_below(BRANCHES.len())]);
+        let (kind, branch) = (self.dice.below(8), self.dice.one_of(&BRANCHES));
         let has_branch =
             |branch| Path::new(&format!("class/{student}/.git/refs/heads/{branch}")).exists();
         let _ = writeln!(self.log, "{student}, day {}: {kind} {branch}", STEP_DAYS[self.step]);
@@ -135,7 +133,7 @@ impl History {
             }
             3 => {
                 self.check_out(student, branch);
-                write(&format!("class/{student}/README.md"), &self.step.to_string());
+                write(format!("class/{student}/README.md"), &self.step.to_string());
                 self.commit(student);
             }
             _ => self.hand_in(student, branch),
@@ -145,16 +143,16 @@ impl History {
     /// Writes a new version of the student's code. `place` is a branch name, a package folder, or
     /// `"copy"` for an extra copy of the library file.
     fn hand_in(&mut self, student: &'static str, place: &'static str) {
-        let passes = [0, 0, 1, 1, 2][self.random_below(5)];
+        let passes = self.dice.one_of(&[0, 0, 1, 1, 2]);
         let shared_code = "use contracts::raft;\npub fn submission() {\n    raft::serve()\n}\n";
-        let text = library_source(passes, self.draw_count as usize) + shared_code;
+        let text = library_source(passes, self.dice.draw_count() as usize) + shared_code;
         let package = if self.has_repositories || place == "copy" { "main" } else { place };
         if self.has_repositories && place != "copy" {
             self.check_out(student, place);
         }
         let name = if place == "copy" { "lib_old" } else { "lib" };
-        write(&format!("class/{student}/{package}/Cargo.toml"), MANIFEST);
-        write(&format!("class/{student}/{package}/src/{name}.rs"), &text);
+        write(format!("class/{student}/{package}/Cargo.toml"), MANIFEST);
+        write(format!("class/{student}/{package}/src/{name}.rs"), &text);
         let _ = writeln!(self.log, "  {place} of {student} passes {passes}");
         if self.has_repositories {
             self.commit(student);
@@ -203,9 +201,7 @@ impl History {
     }
 
     fn git(&self, student: &str, args: &str) {
-        let mut git = Command::new("git");
-        git.current_dir(Path::new("class").join(student)).args(args.split_whitespace());
-        git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
+        let mut git = simulation::git(&format!("class/{student}"), args);
         let time = format!("2026-12-0{}T0{}:00:00Z", STEP_DAYS[self.step], self.step);
         for role in ["AUTHOR", "COMMITTER"] {
             git.env(format!("GIT_{role}_NAME"), "A").env(format!("GIT_{role}_DATE"), &time);
@@ -216,16 +212,7 @@ impl History {
     }
 
     fn run_class(&mut self, out: &str, extra_args: &str) -> Class {
-        let outcome = fake_examiner::run_class(&format!(
-            "class s --count 1 --seed 1 --out {out} {extra_args}"
-        ));
-        let _ = writeln!(
-            self.log,
-            "  {out}{extra_args}: {:?}",
-            outcome.as_ref().map_err(|error| &error.message)
-        );
-        assert!(matches!(outcome, Ok(PASSED | CLASS_UNFINISHED)), "{}", self.log);
-        Class::read(out.as_ref()).expect("a summary")
+        simulation::run_class(out, extra_args, &mut self.log)
     }
 
     /// Tries each answer to `question` in a copy of the grades folder. The description of an answer
@@ -237,7 +224,7 @@ impl History {
         for answer in &question.answers {
             let Some(points) = parse_points(&answer.meaning) else { continue };
             let _ = fs::remove_dir_all("trial");
-            super::replace_files("grades".as_ref(), "trial".as_ref());
+            simulation::replace_files("grades".as_ref(), "trial".as_ref());
             let args = format!(" --only {student} --answer {}={}", question.id, answer.choice);
             let actual_points =
                 rows_by_student(&self.run_class("trial", &args)).remove(student).expect("a row").0;
@@ -290,9 +277,4 @@ fn rows_by_student(class: &Class) -> RowsByStudent {
 /// `(2 of 5)`. Returns `None` if the description contains no points.
 fn parse_points(meaning: &str) -> Option<f64> {
     meaning.rsplit_once('(')?.1.split_once(" of ")?.0.parse().ok()
-}
-
-fn write(file: &str, text: &str) {
-    fs::create_dir_all(Path::new(file).parent().expect("a folder")).expect("made");
-    fs::write(file, text).expect("written");
 }

@@ -29,7 +29,7 @@ fn class_with_ids(ids: &[&str]) -> Class {
         schema: class::SCHEMA.to_owned(),
         tool: reports::Tool { name: String::new(), version: String::new(), commit: None },
         seed: reports::Seed(1),
-        clock: protocol::Clock::default(),
+        clock: protocol::Clock::Sim,
         count: 1,
         flaky: reports::score::Flaky::default(),
         time_zone: None,

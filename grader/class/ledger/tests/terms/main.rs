@@ -3,8 +3,11 @@
 //! reactivated attempt, or a ruling that may be withdrawn again.
 //!
 //! A story first draws the work that is meant to count, and so its true grade. It then adds events
-//! that must not change that grade. `LAB_TERMS=N` tries N terms, and `LAB_TERM=SEED` only one. The
-//! crate `class-command` plays a sample of the same stories with real files.
+//! that must not change that grade. The crate `class-command` plays a sample of the same stories
+//! with real files.
+//!
+//! Among the [simulators](testkit::class), only this one has grace days, rulings and wrong clocks.
+//! It needs no files, and so is fast enough to try thousands of terms, and combinations of answers.
 
 mod class;
 mod events;
@@ -12,7 +15,7 @@ mod story;
 
 use std::collections::BTreeSet;
 use std::num::NonZero;
-use std::{env, panic, thread};
+use std::{panic, thread};
 
 use class::{Answer, Class};
 use class_ledger::grade::Grade;
@@ -33,10 +36,8 @@ fn grades_are_correct_or_under_review_in_thousands_of_random_semesters() {
     check_terms(testkit::campaign::sample_or_full(3000, 10_000));
 }
 
-fn check_terms(usual: u64) {
-    let number = |name| env::var(name).ok().map(|text| text.parse().expect("a number"));
-    let all = (0..number("LAB_TERMS").unwrap_or(usual)).collect();
-    let seeds: Vec<u64> = number("LAB_TERM").map_or(all, |seed| vec![seed]);
+fn check_terms(default_count: u64) {
+    let seeds: Vec<u64> = testkit::class::seeds(default_count).collect();
     let check = |seed: &u64| panic::catch_unwind(|| check_term(*seed)).map_err(|_| *seed);
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let results: Vec<_> = thread::scope(|scope| {
@@ -47,7 +48,7 @@ fn check_terms(usual: u64) {
         threads.into_iter().flat_map(|thread| thread.join().expect("panics are caught")).collect()
     });
     let failed: Vec<_> = results.iter().filter_map(|result| result.as_ref().err()).collect();
-    assert!(failed.is_empty(), "set LAB_TERM to one of these seeds: {failed:?}");
+    assert!(failed.is_empty(), "set LAB_CLASS to one of these seeds: {failed:?}");
     // A class that holds every row gives no wrong grade, either.
     let rows: Vec<bool> = results.into_iter().flatten().flatten().collect();
     let held = rows.iter().filter(|is_held| **is_held).count();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use reports::class::Question;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use testkit::class::Dice;
 
 use super::Counts;
 use super::events::{END, Move, Twist, WrongDownload};
@@ -186,27 +186,27 @@ impl Team {
 
 impl Term {
     pub(super) fn draw(seed: u64) -> Self {
-        let mut dice = Dice { seed, draws: 0, versions: 0 };
-        let platform = dice.one_of(&[
+        let mut teller = Storyteller { dice: Dice::new(seed), versions: 0 };
+        let platform = teller.dice.one_of(&[
             Platform::Canvas,
             Platform::Moodle,
             Platform::Attempts,
             Platform::Git,
             Platform::Git,
         ]);
-        let settings = dice.settings();
+        let settings = teller.settings();
         let mut calls = BTreeMap::from([(END, settings)]);
         // The first team is plain, since a class in which nobody has work is refused.
-        let teams = (0..3).map(|at| dice.team(platform, settings, at == 0, &mut calls)).collect();
-        for _ in 0..dice.below(3) {
-            let hour = (dice.below(7 * 24) as u64).cast_signed() - 24;
-            let other = dice.settings();
+        let teams = (0..3).map(|at| teller.team(platform, settings, at == 0, &mut calls)).collect();
+        for _ in 0..teller.dice.below(3) {
+            let hour = (teller.dice.below(7 * 24) as u64).cast_signed() - 24;
+            let other = teller.settings();
             calls.entry(hour).or_insert(other);
         }
         let mut term =
             Self { platform, teams, calls: Vec::new(), wrong_download: None, team_change: None };
         if platform != Platform::Git {
-            term.draw_slip(&mut dice);
+            term.draw_slip(&mut teller.dice);
         }
         if term.wrong_download.is_some() || term.team_change.is_some() {
             calls.insert(END - 1, settings);
@@ -270,9 +270,9 @@ impl Term {
     }
 }
 
-struct Dice {
-    seed: u64,
-    draws: u64,
+/// Draws the stories of a term, and numbers the versions of the work in them.
+struct Storyteller {
+    dice: Dice,
     versions: usize,
 }
 
@@ -285,37 +285,24 @@ struct Meant {
     is_best: bool,
 }
 
-impl Dice {
-    fn below(&mut self, limit: usize) -> usize {
-        self.draws += 1;
-        xxh3_64_with_seed(&self.draws.to_le_bytes(), self.seed) as usize % limit
-    }
-
-    fn one_in(&mut self, many: usize) -> bool {
-        self.below(many) == 0
-    }
-
-    fn one_of<T: Copy>(&mut self, all: &[T]) -> T {
-        all[self.below(all.len())]
-    }
-
+impl Storyteller {
     fn version(&mut self, passes: usize) -> Version {
         self.versions += 1;
         Version { number: self.versions, passes }
     }
 
     fn any_version(&mut self) -> Version {
-        let passes = self.below(TESTS + 1);
+        let passes = self.dice.below(TESTS + 1);
         self.version(passes)
     }
 
     fn settings(&mut self) -> Settings {
         Settings {
-            penalty: self.one_of(&[5, 10, 20]),
-            grace_days: self.one_of(&[0, 0, 1, 3]),
-            counts: self.one_of(&[None, None, Some(Counts::Latest), Some(Counts::Best)]),
-            names_branch: self.one_in(4),
-            names_staff: self.one_in(2),
+            penalty: self.dice.one_of(&[5, 10, 20]),
+            grace_days: self.dice.one_of(&[0, 0, 1, 3]),
+            counts: self.dice.one_of(&[None, None, Some(Counts::Latest), Some(Counts::Best)]),
+            names_branch: self.dice.one_in(4),
+            names_staff: self.dice.one_in(2),
         }
     }
 
@@ -327,21 +314,21 @@ impl Dice {
         is_plain: bool,
         calls: &mut BTreeMap<i64, Settings>,
     ) -> Team {
-        let members = self.one_of(&[1, 1, 2]);
-        let extensions: Vec<u64> = (0..members).map(|_| self.one_of(&[0, 0, 0, 2])).collect();
-        let has_stated_times = self.one_in(2);
+        let members = self.dice.one_of(&[1, 1, 2]);
+        let extensions: Vec<u64> = (0..members).map(|_| self.dice.one_of(&[0, 0, 0, 2])).collect();
+        let has_stated_times = self.dice.one_in(2);
         let mut team = Team { extensions, has_stated_times, ..Team::default() };
-        if !is_plain && self.one_in(15) {
+        if !is_plain && self.dice.one_in(15) {
             return team;
         }
-        let days_late: u64 = if is_plain { 0 } else { self.one_of(&[0, 0, 0, 1, 2, 3]) };
+        let days_late: u64 = if is_plain { 0 } else { self.dice.one_of(&[0, 0, 0, 1, 2, 3]) };
         let is_best =
             settings.counts.map_or(platform == Platform::Git, |counts| counts == Counts::Best);
-        let passes = self.one_of(&[1, 2, 2, usize::from(is_best)]);
+        let passes = self.dice.one_of(&[1, 2, 2, usize::from(is_best)]);
         let hour = if is_plain { -100 } else { days_late.cast_signed() * 24 - 12 };
         let meant = Meant { version: self.version(passes), hour, is_best };
         team.meant = (passes, days_late);
-        if platform != Platform::Git && !is_plain && self.one_in(4) {
+        if platform != Platform::Git && !is_plain && self.dice.one_in(4) {
             for hour in self.twist(&mut team, meant, platform) {
                 calls.insert(hour + 1, settings);
             }
@@ -352,12 +339,12 @@ impl Dice {
             _ => self.uploads(&mut team, meant, platform),
         };
         let is_fixed_later = team.meant.0 != passes;
-        team.has_vanished = !is_plain && !is_fixed_later && self.one_in(10);
+        team.has_vanished = !is_plain && !is_fixed_later && self.dice.one_in(10);
         if passes == 1
             && !is_fixed_later
             && !team.is_in_doubt
             && team.extensions.len() == 1
-            && self.one_in(3)
+            && self.dice.one_in(3)
         {
             team.repair = Some((hour + 1, self.version(TESTS)));
             team.meant.0 = TESTS;
@@ -372,8 +359,8 @@ impl Dice {
     /// Adds the `meant` upload and a decoy, and draws the event that decides between them. Returns
     /// the hours of both uploads.
     fn twist(&mut self, team: &mut Team, meant: Meant, platform: Platform) -> [i64; 2] {
-        let twist = self.one_of(&Twist::ALL);
-        let member = self.below(team.extensions.len());
+        let twist = self.dice.one_of(&Twist::ALL);
+        let member = self.dice.below(team.extensions.len());
         let (hour, version) = if twist.is_withdrawn() {
             (meant.hour - 6, self.version(0))
         } else {
@@ -393,17 +380,17 @@ impl Dice {
     /// Adds the uploads around the `meant` one. Returns whether a later one hides that.
     fn uploads(&mut self, team: &mut Team, meant: Meant, platform: Platform) -> bool {
         let members = team.extensions.len();
-        let mut upload = |dice: &mut Self, hour, version| {
-            team.uploads.push(Upload { member: dice.below(members), hour, version });
+        let mut upload = |teller: &mut Self, hour, version| {
+            team.uploads.push(Upload { member: teller.dice.below(members), hour, version });
         };
         for hour in [meant.hour - 50, meant.hour - 3] {
-            if self.one_in(3) {
+            if self.dice.one_in(3) {
                 let draft = if meant.is_best { self.version(0) } else { self.any_version() };
                 upload(self, hour, draft);
             }
         }
         upload(self, meant.hour, meant.version);
-        let later = match self.below(8) {
+        let later = match self.dice.below(8) {
             0 => Some((meant.hour + 24, meant.version)),
             1 => Some((meant.hour + 24, Version::default())),
             2 if meant.is_best => Some((meant.hour + 24, self.version(meant.version.passes - 1))),
@@ -426,56 +413,60 @@ impl Dice {
     /// Adds the commits around the `meant` one. Returns whether a clone is made right after it.
     fn commits(&mut self, team: &mut Team, meant: Meant, settings: Settings) -> bool {
         team.commit("main", -30 * 24, Version::default()).is_by_staff = true;
-        let branch =
-            if settings.names_branch { BRANCH } else { self.one_of(&["main", BRANCH, BRANCH]) };
-        if self.one_in(5) {
+        let branch = if settings.names_branch {
+            BRANCH
+        } else {
+            self.dice.one_of(&["main", BRANCH, BRANCH])
+        };
+        if self.dice.one_in(5) {
             let notes = team.commit(branch, -200, Version::default());
             *notes = Commit { date: 90_000, authored: 90_000, notes: 1, ..notes.clone() };
         }
-        if self.one_in(4) {
+        if self.dice.one_in(4) {
             team.commit("try", -150, self.version(0));
         }
-        if self.one_in(2) {
+        if self.dice.one_in(2) {
             team.commit(branch, meant.hour - 40, self.version(0));
         }
-        if self.one_in(3) {
+        if self.dice.one_in(3) {
             team.commit(branch, meant.hour - 1, self.any_version());
         }
         let commit = team.commit(branch, meant.hour, meant.version);
-        commit.committer = self.one_in(4).then_some(GITHUB);
-        if self.one_in(12) {
-            (commit.date, commit.authored) = self.one_of(&[(-200_000, -200_000), (80_000, 80_000)]);
+        commit.committer = self.dice.one_in(4).then_some(GITHUB);
+        if self.dice.one_in(12) {
+            (commit.date, commit.authored) =
+                self.dice.one_of(&[(-200_000, -200_000), (80_000, 80_000)]);
             team.is_in_doubt = true;
         }
         let mut last = branch;
-        let hour = self.one_of(&[meant.hour + 2, meant.hour + 30, TOO_LATE]);
-        if branch != "main" && !self.one_in(3) {
+        let hour = self.dice.one_of(&[meant.hour + 2, meant.hour + 30, TOO_LATE]);
+        if branch != "main" && !self.dice.one_in(3) {
             self.merge(team, meant, hour);
             last = "main";
             // The student fixes a bug on `main`, on the same day as the work that was merged.
             if hour == meant.hour + 2
                 && meant.version.passes == 1
                 && !team.is_in_doubt
-                && self.one_in(2)
+                && self.dice.one_in(2)
             {
                 team.commit("main", hour + 1, self.version(TESTS));
                 team.meant.0 = TESTS;
                 team.is_in_doubt = settings.names_branch;
             }
         }
-        if self.one_in(4) {
+        if self.dice.one_in(4) {
             team.commit(last, TOO_LATE + 24, self.any_version());
         } else if last == branch
             && meant.version.passes == 1
             && meant.hour < 0
             && !team.is_in_doubt
-            && self.one_in(4)
+            && self.dice.one_in(4)
         {
             team.commit(last, meant.hour + 48, self.version(TESTS)).is_by_staff = true;
             team.meant.0 = TESTS;
             team.is_in_doubt = !settings.names_staff;
         }
-        self.one_in(3)
+        self.dice.one_in(3)
     }
 
     /// Merges the branch with the `meant` work at `hour`, in one of the ways that platforms offer.
@@ -483,11 +474,11 @@ impl Dice {
         let tips = team.branches_at(END - 1);
         let tip = tips[BRANCH];
         let notes = team.commits[tip].notes;
-        let way = self.below(6);
+        let way = self.dice.below(6);
         match way {
             0 => team.pushes.push(Push { hour, branch: "main", commit: Some(tip) }),
             1 | 2 => {
-                let is_by_staff = self.one_in(3);
+                let is_by_staff = self.dice.one_in(3);
                 let merge = team.commit("main", hour, meant.version);
                 merge.is_by_staff = is_by_staff;
                 merge.notes = notes;
@@ -498,7 +489,7 @@ impl Dice {
             // GitLab squashes, and then fast-forwards (3) or adds a merge commit (4). Only the
             // staff fast-forward, because a student's own squash could not be detected.
             3 | 4 => {
-                let is_by_staff = way == 3 || self.one_in(2);
+                let is_by_staff = way == 3 || self.dice.one_in(2);
                 let squash = team.commit("main", hour, meant.version);
                 squash.notes = notes;
                 squash.committer = is_by_staff.then_some((STAFF, STAFF));
@@ -521,7 +512,7 @@ impl Dice {
             }
         }
         team.is_in_doubt |= way >= 2 && hour > 0;
-        if !self.one_in(3) {
+        if !self.dice.one_in(3) {
             team.pushes.push(Push { hour, branch: BRANCH, commit: None });
         }
     }

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use proptest::prelude::*;
-use proptest::test_runner::{RngAlgorithm, TestRng};
+use testkit::class::{Dice, seeds};
 
 use super::super::{file, run_for_output, write_files, zip};
 use super::importers::{self, Inboxes, Upload};
@@ -21,32 +20,27 @@ const TRICKY_NAMES: [&str; 6] = ["2pac", "lab_3", "o_501_9", "o_502", "o_503 _50
 const NAME_FRAGMENTS: [&str; 9] = ["_", "_", " _", " ", "LATE", "link", "Mü", "o", "file"];
 
 struct GeneratedClass {
-    rng: TestRng,
+    dice: Dice,
     dir: TestDir,
 }
 
 impl GeneratedClass {
-    fn new(seed: u8) -> Self {
-        let random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
-        Self { rng: random, dir: dir_with_toolkit() }
-    }
-
-    fn random_below(&mut self, end: usize) -> usize {
-        self.rng.next_u32() as usize % end
+    fn new(seed: u64) -> Self {
+        Self { dice: Dice::new(seed), dir: dir_with_toolkit() }
     }
 
     fn random_student_id(&mut self) -> u64 {
-        STUDENT_IDS.start + self.random_below(STUDENT_IDS.count()) as u64
+        STUDENT_IDS.start + self.dice.below(STUDENT_IDS.count()) as u64
     }
 
     /// Returns a random string of up to five fragments. Each fragment is an entry of
     /// `NAME_FRAGMENTS` or a student ID.
     fn random_fragments(&mut self) -> String {
-        let piece = |this: &mut Self| match this.random_below(NAME_FRAGMENTS.len() + 5) {
+        let piece = |this: &mut Self| match this.dice.below(NAME_FRAGMENTS.len() + 5) {
             index if index < NAME_FRAGMENTS.len() => NAME_FRAGMENTS[index].to_owned(),
             _ => format!("_{}", this.random_student_id()),
         };
-        (0..=self.random_below(5)).map(|_| piece(self)).collect::<String>().trim().to_owned()
+        (0..=self.dice.below(5)).map(|_| piece(self)).collect::<String>().trim().to_owned()
     }
 
     /// Returns a unique name for the student or group with the given `index`.
@@ -64,7 +58,7 @@ impl GeneratedClass {
     fn random_groups(&mut self, max_size: usize) -> Vec<(String, Vec<u64>)> {
         let (mut students, mut groups) = (STUDENT_IDS.peekable(), Vec::new());
         while students.peek().is_some() {
-            let members = students.by_ref().take(1 + self.random_below(max_size)).collect();
+            let members = students.by_ref().take(1 + self.dice.below(max_size)).collect();
             groups.push((self.unique_name(groups.len()), members));
         }
         groups
@@ -118,17 +112,12 @@ fn assert_feedback_is_private(inboxes: &Inboxes, groups: &[(String, Vec<u64>)]) 
     }
 }
 
-fn seeds() -> std::ops::Range<u8> {
-    0..std::env::var("LAB_CLASSES").map_or(2, |count| count.parse().expect("a number"))
-}
-
 #[test]
 #[ignore = "slow"]
 fn canvas_feedback_reaches_the_right_students_despite_confusing_names() {
-    for seed in seeds() {
+    for seed in seeds(2) {
         let mut class = GeneratedClass::new(seed);
-        let (groups, mut uploads) =
-            (class.random_groups(1 + usize::from(seed % 2) * 2), Vec::new());
+        let (groups, mut uploads) = (class.random_groups(1 + (seed % 2) as usize * 2), Vec::new());
         let mut list = "Student,ID,Section,group,Lab (72)\nPoints Possible,,,,4\n".to_owned();
         for ((name, members), id) in groups.iter().zip(520..) {
             for member in members {
@@ -137,7 +126,7 @@ fn canvas_feedback_reaches_the_right_students_despite_confusing_names() {
                     _ => writeln!(list, "Member,{member},A,{name},"),
                 };
             }
-            let late = ["", "", "LATE_"][class.random_below(3)];
+            let late = ["", "", "LATE_"][class.dice.below(3)];
             let file_name = format!("{}.zip", class.random_fragments().trim_start_matches('_'));
             let owner = importers::canvas_name_prefix(name);
             class.write_submission(
@@ -157,7 +146,7 @@ fn canvas_feedback_reaches_the_right_students_despite_confusing_names() {
 #[test]
 #[ignore = "slow"]
 fn moodle_feedback_reaches_only_the_right_students_despite_confusing_names() {
-    for seed in seeds() {
+    for seed in seeds(2) {
         let mut class = GeneratedClass::new(seed);
         let (has_groups, is_blind) = (seed % 2 == 1, seed % 4 == 2);
         let groups = class.random_groups(if has_groups { 3 } else { 1 });
