@@ -12,6 +12,7 @@ use crate::exit::Result;
 use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, SubmissionKind};
 use crate::intake::starter::Starters;
+use crate::simulation;
 use classroom::list::List;
 use classroom::roster::{Intake, Roster};
 use classroom::time::Calendar;
@@ -27,9 +28,7 @@ const SUBMISSION_MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncon
 fn create_class(files: &[(&str, &str)]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     for (file, text) in files {
-        let path = folder.path().join(file);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("made");
-        fs::write(path, text).expect("written");
+        simulation::write(folder.path().join(file), text);
     }
     folder
 }

@@ -6,7 +6,7 @@
 //! code, and do not update `fixtures/stored_keys.txt`. Only add lines for new keys.
 
 use std::fs;
-use std::path::PathBuf;
+use std::ops::Deref;
 use std::process::Command;
 
 use class_ledger::doubt::id_of;
@@ -19,13 +19,13 @@ use reports::{Report, TestVerdict};
 use crate::class::{DecidedClass, LoadedClass, TestInfo};
 use crate::exit::{Result, Stop};
 use crate::folders::ReportFolders;
-use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{
     FakeExaminer, FakeRuns, library_source, parse_plan, run_plan,
 };
 use crate::journal::{self, JournalEntry};
 use crate::plan::ClassPlan;
 use crate::redaction::PathRedactor;
+use crate::tests::test_folder::TestFolder;
 use crate::writer::ReportWriter;
 
 const LATE_RULES: &str =
@@ -62,23 +62,20 @@ impl FakeRuns for TroubledExaminer {
 }
 
 /// A temporary folder with a download in `class`, and the other files of a course.
-struct Course(tempfile::TempDir);
+struct Course(TestFolder);
+
+impl Deref for Course {
+    type Target = TestFolder;
+
+    fn deref(&self) -> &TestFolder {
+        &self.0
+    }
+}
 
 impl Course {
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    fn write(&self, name: &str, text: &str) {
-        let path = self.path(name);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
-    }
-
     /// Adds a package to the download. Packages with different `version`s have different digests.
     fn add_package(&self, folder: &str, version: usize) {
-        self.write(&format!("class/{folder}/Cargo.toml"), MANIFEST);
-        self.write(&format!("class/{folder}/src/lib.rs"), &library_source(2, version));
+        self.write_package(&format!("class/{folder}"), 2, version);
     }
 
     /// Parses `args`, in which `@` stands for the course's folder.
@@ -89,7 +86,7 @@ impl Course {
                 args = format!("{args} {flag} @/{file}");
             }
         }
-        parse_plan(&args, self.0.path(), &self.path("grader.toml")).expect("a plan")
+        parse_plan(&args, self.root(), &self.path("grader.toml")).expect("a plan")
     }
 
     /// Computes the grades without running tests.
@@ -362,7 +359,7 @@ const JOURNAL_CASES: &[Case] = &[
 fn question_ids_and_journal_hashes_match_the_recorded_values() {
     let mut lines = Vec::new();
     for (name, find_keys) in [ROSTER_CASES, UPLOAD_CASES, GRADING_CASES, JOURNAL_CASES].concat() {
-        let course = Course(tempfile::tempdir().expect("a folder"));
+        let course = Course(TestFolder::create());
         course.write("grader.toml", "");
         let keys = find_keys(&course);
         assert!(!keys.is_empty(), "`{name}` has no key");

@@ -10,8 +10,7 @@ use class_import_export::export::feedback::Feedback;
 use reports::class::{Answer, Class, Question};
 
 use super::test_folder::TestFolder;
-use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::histories::fake_examiner::{FakeExaminer, parse_plan, run_plan};
 
 /// The students have the Canvas IDs 101, 102, and so on.
 const NAMES: [&str; 8] = [
@@ -100,9 +99,7 @@ impl CanvasCourse {
         let _ = fs::remove_dir_all(self.path(name));
         for (upload, passes) in uploads {
             let file_id = upload.rsplit('_').next().and_then(|id| id.parse().ok()).expect(upload);
-            self.write(&format!("{name}/{upload}_raft/Cargo.toml"), MANIFEST);
-            let source = library_source(*passes, file_id);
-            self.write(&format!("{name}/{upload}_raft/src/lib.rs"), &source);
+            self.write_package(&format!("{name}/{upload}_raft"), *passes, file_id);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Grades several labs of a term, and checks the grace days that carry over between them.
 
 use std::fs;
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -8,11 +9,11 @@ use reports::class::Class;
 use serde_json::{Value, json};
 
 use super::canvas_course::assert_contains;
+use super::test_folder::TestFolder;
 use crate::class::LoadedClass;
 use crate::exit::Result;
 use crate::grace;
-use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::histories::fake_examiner::{FakeExaminer, parse_plan, run_plan};
 use crate::plan::ClassPlan;
 
 const SETTINGS: &str =
@@ -20,11 +21,19 @@ const SETTINGS: &str =
 
 /// A temporary folder with a folder for each lab. The only student is `ann`. The grades folder of
 /// the lab `t/1` is `t/1/grades`.
-struct Course(tempfile::TempDir);
+struct Course(TestFolder);
+
+impl Deref for Course {
+    type Target = TestFolder;
+
+    fn deref(&self) -> &TestFolder {
+        &self.0
+    }
+}
 
 impl Course {
     fn new() -> Self {
-        Self(tempfile::tempdir().expect("a folder"))
+        Self(TestFolder::create())
     }
 
     /// Creates a term in which `ann` has used one day in each of the labs `t/1` and `t/2`, and is
@@ -39,16 +48,6 @@ impl Course {
         course
     }
 
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    fn write(&self, name: &str, text: &str) {
-        let path = self.path(name);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
-    }
-
     fn rename(&self, from: &str, to: &str) {
         fs::rename(self.path(from), self.path(to)).expect("renamed");
     }
@@ -60,8 +59,7 @@ impl Course {
 
     fn hand_in(&self, lab: &str, days_late: u8, extra_days: &str) {
         self.write(&format!("{lab}/grader.toml"), SETTINGS);
-        self.write(&format!("{lab}/class/ann/Cargo.toml"), MANIFEST);
-        self.write(&format!("{lab}/class/ann/src/lib.rs"), &library_source(2, 1));
+        self.write_package(&format!("{lab}/class/ann"), 2, 1);
         let line = format!("ann,Mar {} at 11am,{extra_days}", days_late + 1);
         self.write(&format!("{lab}/ex.csv"), &format!("id,submitted,extra-grace-days\n{line}\n"));
     }
@@ -74,7 +72,7 @@ impl Course {
                 args = format!("{args} {flag} @/{lab}/{file}");
             }
         }
-        parse_plan(&args, self.0.path(), &self.path(&format!("{lab}/grader.toml")))
+        parse_plan(&args, self.root(), &self.path(&format!("{lab}/grader.toml")))
     }
 
     /// Grades `lab`, and describes the row of `ann` or the error.

@@ -9,4 +9,4 @@ mod other_folders;
 mod rows;
 mod rulings;
 mod test_class;
-mod test_folder;
+pub(crate) mod test_folder;

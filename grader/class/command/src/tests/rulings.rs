@@ -1,52 +1,45 @@
 //! Tests rulings, wrong downloads and `--no-run` with real files.
 
 use std::fs;
-use std::path::PathBuf;
+use std::ops::Deref;
 use std::process::Command;
 
 use reports::class::{Class, Row, Status};
 
+use super::test_folder::TestFolder;
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
-use crate::histories::course::MANIFEST;
-use crate::histories::fake_examiner::{FakeExaminer, library_source, parse_plan, run_plan};
+use crate::histories::fake_examiner::{FakeExaminer, parse_plan, run_plan};
 
 /// A course folder with a Canvas download for the students 501 and 502.
-struct Course(tempfile::TempDir);
+struct Course(TestFolder);
+
+impl Deref for Course {
+    type Target = TestFolder;
+
+    fn deref(&self) -> &TestFolder {
+        &self.0
+    }
+}
 
 impl Course {
     fn new() -> Self {
-        let course = Self(tempfile::tempdir().expect("a folder"));
+        let course = Self(TestFolder::create());
         course.write("grader.toml", "");
         course
-    }
-
-    fn path(&self, file: &str) -> PathBuf {
-        self.0.path().join(file)
-    }
-
-    fn write(&self, file: &str, text: &str) {
-        let path = self.path(file);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
-    }
-
-    fn write_package(&self, folder: &str, passes: usize, version: usize) {
-        self.write(&format!("class/{folder}/Cargo.toml"), MANIFEST);
-        self.write(&format!("class/{folder}/src/lib.rs"), &library_source(passes, version));
     }
 
     /// Replaces the download. Each upload has Canvas's file number and a number of passing tests.
     fn download(&self, uploads: &[(usize, usize)]) {
         let _ = fs::remove_dir_all(self.path("class"));
         for (student, &(number, passes)) in ["leeann_501", "ohmbob_502"].iter().zip(uploads) {
-            self.write_package(&format!("{student}_{number}_raft"), passes, number);
+            self.write_package(&format!("class/{student}_{number}_raft"), passes, number);
         }
     }
 
     /// Grades the class with `args`, in which `@` stands for the course's folder.
     fn grade(&self, args: &str) -> Result<u8> {
         let line = format!("@/class s --count 1 --seed 1 --out @/grades {args}");
-        run_plan(parse_plan(&line, self.0.path(), &self.path("grader.toml"))?, &FakeExaminer)
+        run_plan(parse_plan(&line, self.root(), &self.path("grader.toml"))?, &FakeExaminer)
     }
 
     fn rows(&self) -> Vec<Row> {
@@ -109,7 +102,7 @@ fn instructor_can_ignore_a_download_of_the_wrong_assignment() {
 #[test]
 fn instructor_can_ignore_a_first_download_from_the_wrong_class() {
     let course = Course::new();
-    course.write_package("foxdee_601_1_raft", 1, 1);
+    course.write_package("class/foxdee_601_1_raft", 1, 1);
     course.points("");
     course.download(RIGHT);
     assert!(course.error("").contains("add `--ignore download-1`"));
@@ -172,7 +165,7 @@ fn instructor_can_choose_an_older_commit_for_grading() {
         String::from_utf8(git.output().expect("git").stdout).expect("text")
     };
     for (version, passes) in [2, 1, 0].into_iter().enumerate() {
-        course.write_package("ann", passes, version);
+        course.write_package("class/ann", passes, version);
         for args in ["init -q -b main", "add -A", "commit -q -m work"] {
             git(args);
         }

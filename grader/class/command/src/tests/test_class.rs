@@ -12,7 +12,6 @@ use reports::class::{Class, Row};
 
 use super::test_folder::TestFolder;
 use crate::exit::Result;
-use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{
     FakeExaminer, FakeRuns, library_source, parse_plan, run_plan,
 };
@@ -62,8 +61,7 @@ impl TestClass {
 
     /// Writes a Rust package. Packages with different `version`s have different digests.
     pub(crate) fn add_package(&self, folder: &str, version: usize) {
-        self.write(&format!("{folder}/Cargo.toml"), MANIFEST);
-        self.write(&format!("{folder}/src/lib.rs"), &library_source(2, version));
+        self.write_package(folder, 2, version);
     }
 
     /// Parses `args`, in which `@` stands for the temporary folder.

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::simulation;
+
 pub(crate) struct TestFolder(tempfile::TempDir);
 
 impl TestFolder {
@@ -24,8 +26,12 @@ impl TestFolder {
 
     /// Writes the file `name`, and creates its parent folders if needed.
     pub(crate) fn write(&self, name: &str, text: &str) {
-        let path = self.path(name);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("created");
-        fs::write(path, text).expect("written");
+        simulation::write(self.path(name), text);
+    }
+
+    /// Writes a Rust package that passes `passes` tests. Packages with different `version`s have
+    /// different digests.
+    pub(crate) fn write_package(&self, folder: &str, passes: usize, version: usize) {
+        simulation::write_package(self.path(folder), passes, version);
     }
 }
