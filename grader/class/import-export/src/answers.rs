@@ -38,18 +38,13 @@ pub fn answer(choice: &str, meaning: &str) -> Answer {
     Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
 }
 
-/// Creates a question whose only possible answer is `accept`. An instructor who disagrees must
-/// instead fix the problem that the question reports.
-pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Question {
-    Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
-}
-
 /// Creates an answer that is stored as `choice`, and is shown under the more descriptive `name`.
 pub fn named_answer(choice: &str, name: &str, meaning: &str) -> Answer {
     Answer { name: Some(name.to_owned()), ..answer(choice, meaning) }
 }
 
-/// Creates a question like [`doubt`], and shows its answer `accept` as `name`.
+/// Creates a question whose only possible answer is `accept`, which is shown as `name`. An
+/// instructor who disagrees must instead fix the problem that the question reports.
 pub fn confirmation(
     topic: Topic,
     facts: &[&str],
