@@ -93,7 +93,7 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
         }
         Some(_) => {
             Err("the upload was made from another Canvas account, and Canvas would send the \
-                        feedback to that account")
+                 feedback to that account")
         }
         // With anonymous grading, the owner's ID is not a number but looks like `anon_xY3z1`.
         None => Ok(format!("{}_{file}_", origin.owner_id)),
