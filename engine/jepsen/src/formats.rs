@@ -1,10 +1,10 @@
 //! Extracts the events from a history file. The events can be EDN maps or JSON objects, optionally
 //! inside a list, or lines of a log.
 
+use linearizability::jepsen::{EVENT_TYPES, Events, Malformed};
 use serde_json::{Deserializer, Value, json};
 
-use crate::event::{EVENT_TYPES, Event};
-use crate::{Malformed, edn};
+use crate::edn;
 
 /// The names of the loggers that print events, in old and in new versions of Jepsen.
 const EVENT_LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -12,14 +12,6 @@ const LOG_LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL
 /// Maximum number of brackets that may be open at once. The EDN parser needs memory and time for
 /// each open bracket.
 const MAX_OPEN_BRACKETS: i64 = 20_000;
-
-/// The client events that were parsed from a history file.
-#[derive(Default)]
-pub(crate) struct Events {
-    pub(crate) all: Vec<Event>,
-    /// Number of skipped lines, which come from Jepsen's nemesis or from other loggers.
-    pub(crate) skipped: usize,
-}
 
 /// Parses the contents of a history file in any supported format.
 pub(crate) fn read(text: &str) -> Result<Events, Malformed> {
@@ -83,15 +75,7 @@ fn parse_events(text: &str) -> Result<Events, Malformed> {
             is_in_message = fields.as_ref().is_none_or(|fields| !fields["error"].is_null());
             (fields, after)
         };
-        match fields
-            .map(|fields| Event::new(fields, line))
-            .transpose()
-            .map_err(malformed)?
-            .flatten()
-        {
-            Some(event) => events.all.push(event),
-            None => events.skipped += 1,
-        }
+        events.push(fields, line)?;
         line += rest[..rest.len() - after.len()].matches('\n').count() as u64;
         rest = after;
     }

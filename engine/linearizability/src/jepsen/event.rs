@@ -1,29 +1,57 @@
-//! Represents a client's invocation or completion, independently of the file format.
+//! Represents the clients' invocations and completions, independently of the file format.
 
 use serde_json::Value;
 
+use super::Malformed;
+
 /// The valid values of an event's `type` field.
-pub(crate) const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
+pub const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
+
+/// The client events that were parsed from a history file.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Events {
+    pub(super) all: Vec<Event>,
+    /// Number of skipped lines, which come from Jepsen's nemesis or from other loggers.
+    pub(super) skipped: usize,
+}
+
+impl Events {
+    /// Adds the event with the given `fields`, which begins in `line` (starting at 1). Counts a
+    /// skipped line instead if `fields` is `None` or describes an event of the nemesis.
+    ///
+    /// # Errors
+    /// Returns an error if a required field is missing or invalid.
+    pub fn push(&mut self, fields: Option<Value>, line: u64) -> Result<(), Malformed> {
+        let event = fields.map_or(Ok(None), |fields| Event::new(fields, line));
+        match event.map_err(|why| Malformed { line, why })? {
+            Some(event) => self.all.push(event),
+            None => self.skipped += 1,
+        }
+        Ok(())
+    }
+}
 
 /// An invocation or a completion of an operation in a Jepsen history.
-pub(crate) struct Event {
+#[derive(Debug)]
+pub(super) struct Event {
     /// The number of the line on which the event begins, starting at 1.
-    pub(crate) line: u64,
-    pub(crate) process: u64,
+    pub(super) line: u64,
+    pub(super) process: u64,
     /// The event's `type` field, which is one of [`EVENT_TYPES`].
-    pub(crate) kind: &'static str,
+    pub(super) kind: &'static str,
     /// The name of the operation, such as `read` or `cas`. Jepsen calls this field `f`.
-    pub(crate) f: String,
-    pub(crate) key: Option<Value>,
-    pub(crate) value: Value,
+    pub(super) f: String,
+    pub(super) key: Option<Value>,
+    pub(super) value: Value,
     /// The error of a completion, converted to a string.
-    pub(crate) error: Option<String>,
+    pub(super) error: Option<String>,
 }
 
 impl Event {
     /// Builds an event from its parsed `fields`. Returns `Ok(None)` for an event of Jepsen's
     /// nemesis (its fault injector).
-    pub(crate) fn new(mut fields: Value, line: u64) -> Result<Option<Self>, String> {
+    fn new(mut fields: Value, line: u64) -> Result<Option<Self>, String> {
         let mut take = |name: &str| fields.get_mut(name).map(Value::take);
         let mut required =
             |name: &str| take(name).ok_or_else(|| format!("the field `{name}` is missing"));
