@@ -7,8 +7,17 @@
 //! A Raft in Go does not have to implement the toolkit's Raft interface, so behaviour that breaks
 //! the checkers' assumptions is not a violation. Such behaviour is ignored if possible. Otherwise
 //! the checks for the cluster stop.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `incarnations` | tracks the starts and crashes of the servers |
+//! | `calls` | tracks the RPCs, and the calls of `Start`, `GetState` and `Snapshot` |
+//! | `message` | parses RPC requests |
+//! | `applies` | checks the messages on the apply channels |
 
 mod applies;
+mod calls;
+mod incarnations;
 mod message;
 
 use std::collections::HashMap;
@@ -17,12 +26,10 @@ use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Incarnation;
-use raft_checkers::{
-    AppliedLog, Checkers, INSTALL_SNAPSHOT, PendingRequest, Property, Reply, Request, ServerId,
-    Situations, Term, Unread, Violation, Watched,
-};
+use raft_checkers::{AppliedLog, Checkers, Property, ServerId, Situations, Violation, Watched};
 
 use self::applies::SkipPermission;
+use self::calls::{InFlightRequest, PendingCall};
 use self::message::Message;
 use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
 use crate::claim::LeaderClaim;
@@ -32,10 +39,9 @@ use crate::groups::RaftInstance;
 use crate::method_names::MethodNames;
 use crate::played::Played;
 use crate::record::{Hook, Record, RecordKind};
-use crate::reply_hints::first_missing_index;
 use crate::senders::Senders;
 use crate::stalls::FinalGroupState;
-use crate::values::{Command, parse_json, request_hash, strip_service};
+use crate::values::{Command, strip_service};
 
 /// Maximum length of a log that is checked. This bounds the memory of the checkers.
 const MAX_LOG_ENTRIES: u64 = 500_000;
@@ -60,18 +66,6 @@ impl From<Violation> for StopReason {
 
 type CheckResult = Result<(), StopReason>;
 
-const UNKNOWN_PEER: &str =
-    "a Raft server sent an RPC through an endpoint that is not in its list of peers";
-const UNKNOWN_SENDER: &str = "a Raft server received a request that no running peer was seen to \
-    send. This can happen if a test calls an RPC handler directly, or if the arguments are \
-    modified while the RPC is being sent";
-const NO_RECORDED_CALLS: &str = "a Raft server received a request, but `grader` recorded no RPC \
-    calls. This can happen if a test calls an RPC handler directly, or if the network code is a \
-    separate Go module outside the lab";
-const RESTART_WITHOUT_STATE: &str = "all servers restarted with empty storage, so they look like a \
-    new cluster. Persist the Raft state before a crash";
-const RESTART_BEFORE_FIRST_SAVE: &str = "the test restarted all servers before one of them had \
-    saved any state, so they look like a new cluster";
 const UNREADABLE_APPLIES: &str =
     "the messages on the apply channel have no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skipped log entries after it received a leader's snapshot, \
@@ -148,30 +142,6 @@ struct ServerState {
     max_claim: LeaderClaim,
 }
 
-/// A set of identical requests to one server whose calls have not returned yet.
-struct InFlightRequest {
-    message: Rc<Message>,
-    /// The sending server of each of the identical requests.
-    senders: Vec<ServerId>,
-    /// Whether the receiver answered one of the requests while it was running.
-    is_answered: bool,
-}
-
-enum PendingCall {
-    /// An RPC call, with the receiving server and the hash of the request.
-    Call(ServerId, u64),
-    Handler {
-        hash: u64,
-        message: Rc<Message>,
-        ticket: u64,
-    },
-    /// A call of `Start`, with the server's term before the call, the command, and the number of
-    /// times that the server had persisted its state before the call.
-    Start(Term, Command, u64),
-    /// A call of `GetState`, with the server's term before the call.
-    GetState(Term),
-}
-
 impl Group {
     pub(crate) fn new(
         name: String,
@@ -214,66 +184,6 @@ impl Group {
         self.servers.len()
     }
 
-    fn is_running(&self, server: ServerId) -> bool {
-        self.checkers.lives(Incarnation { server, number: self.servers[server].incarnations })
-    }
-
-    /// Returns whether a new Raft with empty storage can join this cluster as `server`. If not, the
-    /// new Raft may be the first server of a new cluster.
-    pub(crate) fn may_start_empty(&self, server: ServerId) -> bool {
-        let ServerState { incarnations, save_count, .. } = self.servers[server];
-        let is_cluster_running = (0..self.size()).any(|other| self.is_running(other));
-        is_cluster_running && (incarnations == 0 || save_count == 0 && !self.is_running(server))
-    }
-
-    /// Starts the next incarnation of `server` and returns it. `has_state` specifies whether the
-    /// server's storage contains data.
-    pub(crate) fn start_server(
-        &mut self,
-        server: ServerId,
-        has_state: bool,
-        ns: u64,
-    ) -> Incarnation {
-        let state = &mut self.servers[server];
-        // Course testers allow a Raft to persist how far it has applied its log, and to resume from
-        // there after a restart.
-        state.skip = if state.incarnations > 0 {
-            SkipPermission::Allowed
-        } else {
-            SkipPermission::Forbidden
-        };
-        state.incarnations += 1;
-        let incarnation = Incarnation { server, number: state.incarnations };
-        if has_state && incarnation.number == 1 {
-            self.unobservable.get_or_insert((
-                "a Raft server started with a persistent state that the test itself created"
-                    .to_owned(),
-                0,
-            ));
-        }
-        self.checkers.set_time(Duration::from_nanos(ns));
-        self.checkers.starts(incarnation);
-        self.connectivity.record_start(server, ns);
-        self.situations.iter_mut().for_each(|situations| situations.starts(server));
-        self.applied.skip_to(server, 0);
-        incarnation
-    }
-
-    /// Records that `server` has started with empty storage.
-    pub(crate) fn record_empty_start(&mut self, server: ServerId) {
-        if self.servers[server].save_count == 0 {
-            self.checkers.restores_nothing(server);
-        }
-    }
-
-    pub(crate) fn crash_server(&mut self, incarnation: Incarnation, ns: u64) {
-        self.checkers.set_time(Duration::from_nanos(ns));
-        if self.checkers.lives(incarnation) {
-            self.connectivity.record_crash(incarnation.server, ns);
-        }
-        self.checkers.crashes(incarnation);
-    }
-
     /// Records that `incarnation` may apply entries in a way that does not appear in the recording.
     pub(crate) fn allow_unobserved_applies(&mut self, incarnation: Incarnation) {
         self.checkers.has_applied_up_to(incarnation, None);
@@ -285,25 +195,6 @@ impl Group {
         let is_observed = self.unobservable_reason().is_none() && !self.shares_apply_channel;
         let Self { name, checkers, connectivity, method_names, .. } = self;
         is_observed.then_some(FinalGroupState { name, checkers, connectivity, method_names })
-    }
-
-    /// Records that a new Raft with empty storage has replaced `server`, and was assigned to a new
-    /// cluster.
-    ///
-    /// The tester may have copied the storage of `server` before the server saved anything. The new
-    /// Raft may then be a restart of `server`, so the checks of this cluster stop. If the
-    /// cluster has sent no requests, there is nothing that a restarted server could contradict.
-    pub(crate) fn record_replacement(&mut self, server: ServerId) {
-        let ServerState { save_count, is_storage_copied, .. } = self.servers[server];
-        if is_storage_copied && save_count == 0 && self.live_rpc_count > 0 {
-            let persists = self.servers.iter().any(|other| other.save_count > 0);
-            let reason = if persists { RESTART_BEFORE_FIRST_SAVE } else { RESTART_WITHOUT_STATE };
-            self.unobservable.get_or_insert((reason.to_owned(), 0));
-        }
-    }
-
-    pub(crate) fn record_storage_copy(&mut self, server: ServerId) {
-        self.servers[server].is_storage_copied = true;
     }
 
     /// Marks the properties about applied entries as not observed. Several Rafts share an apply
@@ -367,17 +258,6 @@ impl Group {
         (self.in_flight, self.past_senders, self.pending) = Default::default();
         self.charge = self.budget.charge(self.memory_bytes());
         None
-    }
-
-    /// Returns the request of the RPC call or handler that `record` completes, if there is one.
-    fn finished_message(&self, record: &Record<'_>) -> Option<Rc<Message>> {
-        match self.pending.get(&record.call_id)? {
-            PendingCall::Call(to, hash) => {
-                Some(Rc::clone(&self.in_flight.get(&(*to, *hash))?.message))
-            }
-            PendingCall::Handler { message, .. } => Some(Rc::clone(message)),
-            PendingCall::Start(..) | PendingCall::GetState(_) => None,
-        }
     }
 
     /// Adds this cluster's statistics to `played`. `grader explore` uses the statistics to guide
@@ -449,247 +329,6 @@ impl Group {
                 .or(unchecked_skip.map(str::to_owned));
         }
         properties
-    }
-
-    fn on_rpc_sent(&mut self, record: &Record<'_>, raft: &RaftInstance) -> CheckResult {
-        let to = raft
-            .peers
-            .iter()
-            .position(|end| *end == record.object)
-            .ok_or(StopReason::Unobservable(UNKNOWN_PEER))?;
-        let ((method, json), from) = (record.request(), raft.incarnation);
-        self.rpc_count += 1;
-        let hash = request_hash(method, json);
-        let message = match self.in_flight.get(&(to, hash)) {
-            Some(in_flight) => Rc::clone(&in_flight.message),
-            None => Rc::new(self.parse_message(method, json, from.server)),
-        };
-        self.method_names.record(&message.method, method);
-        let request = message.request();
-        if !self.checkers.lives(from) {
-            self.crashed_senders.add((to, hash), from.server);
-            if !self.servers[from.server].max_claim.covers(&request) {
-                self.unsaved_senders.add((to, hash), from.server);
-            }
-            return Ok(());
-        }
-        let is_forwarded = self.checkers.is_forwarded(from.server, &request);
-        if !is_forwarded {
-            if self.needs_id_check(from.server, &request)
-                && self.dialect.stated_author(method, json) != Some(from.server)
-            {
-                self.checkers.ids_are_unreliable();
-            }
-            let max_claim = &mut self.servers[from.server].max_claim;
-            *max_claim = LeaderClaim::from_request(&request).unwrap_or_default().max(*max_claim);
-        }
-        self.connectivity.record_send(from.server, to, record.ns);
-        let new_request = || InFlightRequest {
-            message: Rc::clone(&message),
-            senders: Vec::new(),
-            is_answered: false,
-        };
-        self.in_flight.entry((to, hash)).or_insert_with(new_request).senders.push(from.server);
-        self.pending.insert(record.call_id, PendingCall::Call(to, hash));
-        if let Unread::Unreadable(reason) = &message.unread {
-            self.checkers.unreadable(&message.method, "request of", reason);
-        }
-        if let Some(problem) = &message.invalid_value {
-            let text = format!(
-                "server {1} sent a request for `{0}` that {problem}",
-                strip_service(method),
-                from.server
-            );
-            self.checkers.sends_wrong_value(from.server, text);
-        }
-        check_log_length(&request)?;
-        self.is_numbering_known |=
-            matches!(&*request, Request::Append(append) if append.prev.index > 0);
-        // If a Raft sends a request to itself, do not report the send to the checkers. Such a
-        // request is an internal step of that server.
-        if to == from.server {
-            return Ok(());
-        }
-        if let Some(situations) = self.situations.as_mut().filter(|_| !is_forwarded) {
-            situations.sent(from.server, &request);
-        }
-        Ok(self.checkers.sent(from, to, &request)?)
-    }
-
-    fn on_handler_start(&mut self, record: &Record<'_>, receiver: Incarnation) -> CheckResult {
-        let (method, json) = record.request();
-        let hash = request_hash(method, json);
-        let sent = self.in_flight.get(&(receiver.server, hash));
-        let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
-        senders.extend(self.past_senders.senders_of((receiver.server, hash)));
-        let is_after_crash = senders.is_empty();
-        senders.extend(
-            self.crashed_senders.senders_of((receiver.server, hash)).filter(|_| is_after_crash),
-        );
-        let message = match (sent, senders.first()) {
-            (Some(sent), _) => Rc::clone(&sent.message),
-            (None, Some(from)) => Rc::new(self.parse_message(method, json, *from)),
-            (None, None) if self.checkers.lives(receiver) => {
-                return Err(StopReason::Unobservable(if self.rpc_count > 0 {
-                    UNKNOWN_SENDER
-                } else {
-                    NO_RECORDED_CALLS
-                }));
-            }
-            (None, None) => return Ok(()),
-        };
-        if is_after_crash {
-            if self.unsaved_senders.senders_of((receiver.server, hash)).next().is_some() {
-                self.tainted_at
-                    .get_or_insert_with(|| describe_record(record, receiver.server, None));
-            }
-            check_log_length(&message.request())?;
-            self.checkers.sent_after_crash(senders[0], &message.request())?;
-        }
-        for from in senders {
-            if self.checkers.lives(receiver) {
-                self.connectivity.record_arrival(from, receiver.server, record.ns);
-            }
-            self.checkers.unread_comes(from, receiver.server, &message.method, &message.unread);
-        }
-        if message.method.as_ref() == INSTALL_SNAPSHOT {
-            let skip = &mut self.servers[receiver.server].skip;
-            *skip = SkipPermission::Unverified.max(*skip);
-        }
-        let ticket = self.checkers.begins(receiver, &message.request());
-        self.pending.insert(record.call_id, PendingCall::Handler { hash, message, ticket });
-        Ok(())
-    }
-
-    fn on_method_call(&mut self, record: &Record<'_>, receiver: Incarnation) {
-        let term = self.checkers.term_of(receiver.server);
-        let pending = match (record.name(), Command::parse(record.field(1))) {
-            ("Snapshot", _) if self.checkers.lives(receiver) => {
-                return self
-                    .checkers
-                    .has_snapshot_at(receiver.server, parse_json(record.field(1)).unwrap_or(0));
-            }
-            ("GetState", _) => PendingCall::GetState(term),
-            (name, Some(command)) if name == self.dialect.start_signature.method => {
-                self.checkers.submission_begins(receiver.server, command.hash);
-                PendingCall::Start(term, command, self.servers[receiver.server].save_count)
-            }
-            _ => return,
-        };
-        self.pending.insert(record.call_id, pending);
-    }
-
-    fn on_call_end(&mut self, record: &Record<'_>, incarnation: Incarnation) -> CheckResult {
-        match self.pending.remove(&record.call_id) {
-            Some(PendingCall::Call(to, hash)) => {
-                self.on_rpc_returned(record, incarnation, (to, hash));
-                Ok(())
-            }
-            Some(PendingCall::Handler { hash, message, ticket }) => {
-                if let Some(sent) = self.in_flight.get_mut(&(incarnation.server, hash)) {
-                    sent.is_answered |= self.checkers.lives(incarnation);
-                }
-                self.on_handler_end(record, incarnation, &message, ticket)
-            }
-            Some(PendingCall::Start(term_before, command, save_count)) => {
-                self.checkers.submission_ends(incarnation.server);
-                let Some(position) = self.dialect.parse_start_result(record) else { return Ok(()) };
-                if position.index > MAX_LOG_ENTRIES {
-                    return Err(StopReason::Unobservable(LOG_TOO_LONG));
-                }
-                let server = &mut self.servers[incarnation.server];
-                if server.save_count > save_count && self.checkers.lives(incarnation) {
-                    server.max_claim = server
-                        .max_claim
-                        .max(LeaderClaim { term: position.term, last: position.index });
-                }
-                Ok(self.checkers.accepted(incarnation, term_before, position, command.hash)?)
-            }
-            Some(PendingCall::GetState(term_before)) => {
-                let Some((term, is_leader)) = self.dialect.parse_state_result(record) else {
-                    return Ok(());
-                };
-                Ok(self.checkers.state(incarnation, term_before, term, is_leader)?)
-            }
-            None => Ok(()),
-        }
-    }
-
-    fn on_handler_end(
-        &mut self,
-        record: &Record<'_>,
-        receiver: Incarnation,
-        message: &Message,
-        ticket: u64,
-    ) -> CheckResult {
-        let request = message.request();
-        let (mut reply, unread) =
-            self.dialect.parse_reply(&message.original_name, &(&*request).into(), record.field(0));
-        if matches!(message.unread, Unread::Opaque(_)) {
-            self.checkers.opaque_request_ends(receiver.server);
-        }
-        if let Unread::Unreadable(reason) = &unread {
-            self.checkers.unreadable(&message.method, "reply to", reason);
-        }
-        // Ignore the content of an `InstallSnapshot` reply, because some courses let the service
-        // install the snapshot after the handler has replied.
-        if matches!(*request, Request::Install(_)) {
-            reply = Reply::Other;
-        }
-        if let (Request::Append(append), Reply::Append(reply)) = (&*request, &mut reply)
-            && reply.success
-            && reply.next_index == 0
-            && unread != Unread::Nothing
-        {
-            let offset = self.dialect.index_offset;
-            reply.next_index = first_missing_index(append, record.field(0), offset).unwrap_or(0);
-        }
-        if let Some(situations) = &mut self.situations {
-            situations.handled(receiver.server, &request, &reply);
-        }
-        Ok(self.checkers.handled(receiver, ticket, &request, &reply)?)
-    }
-
-    fn on_rpc_returned(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) {
-        let Some(sent) = self.in_flight.get_mut(&key) else { return };
-        let (message, is_answered, from) = (Rc::clone(&sent.message), sent.is_answered, key.0);
-        if let Some(index) = sent.senders.iter().position(|sender| *sender == to.server) {
-            sent.senders.swap_remove(index);
-        }
-        if sent.senders.is_empty() {
-            self.in_flight.remove(&key);
-        }
-        self.past_senders.add(key, to.server);
-        if record.reply().is_none() || from == to.server {
-            return;
-        }
-        if !is_answered {
-            self.tainted_at
-                .get_or_insert_with(|| describe_record(record, to.server, Some(&message)));
-        }
-        let request = PendingRequest::from(&*message.request());
-        let (reply, mut unread) =
-            self.dialect.parse_reply(&message.original_name, &request, record.field(0));
-        // The request is not a standard Raft RPC and has no votes or entries. An example is a
-        // heartbeat with missing fields. The reply cannot carry votes or entries either, so the
-        // reply must not stop any checks.
-        if message.parsed.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
-            unread = Unread::Fields;
-        }
-        self.checkers.unread_comes(from, to.server, &message.method, &unread);
-        self.checkers.returned(to, from, &request, &reply);
-        if let Some(situations) = &mut self.situations {
-            situations.returned(to.server, from, &request, &reply);
-        }
-    }
-}
-
-fn check_log_length(request: &Request<'_>) -> CheckResult {
-    match request {
-        Request::Append(append) if append.last().index > MAX_LOG_ENTRIES => {
-            Err(StopReason::Unobservable(LOG_TOO_LONG))
-        }
-        _ => Ok(()),
     }
 }
 

@@ -18,6 +18,8 @@
 //! A field with an unknown name is used if its values fit better than the values of all other
 //! fields.
 
+mod log_position;
+
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use raft_checkers::{
@@ -26,16 +28,12 @@ use raft_checkers::{
 };
 
 use crate::dialect::{Dialect, MethodFormat, StartSignature};
-use crate::field_choice::{FieldChooser, contains_any};
+use crate::field_choice::FieldChooser;
 use crate::methods::{self, Methods};
 use crate::pre_votes::find_real_vote_field;
 use crate::reply_outcomes::{self, ParsedRequests};
 use crate::return_values;
 use crate::sample::{MethodResult, Observations, SampledRpc};
-
-/// Number of requests of a method, counted from the start of the run, that are searched for the
-/// index of an empty log. At least one of these requests is assumed to refer to an empty log.
-const INITIAL_CALL_COUNT: usize = 32;
 
 pub(crate) fn infer_dialect(facts: &Observations<'_>) -> Dialect {
     let methods = methods::classify_methods(facts);
@@ -59,10 +57,9 @@ pub(crate) fn infer_dialect(facts: &Observations<'_>) -> Dialect {
             method.request.offset = method.request.offset.min(0);
         }
     }
-    (dialect.index_offset, dialect.state_term_position) = (
-        inferrer.index_offset,
-        return_values::infer_state_term_position(facts, &inferrer.candidacies),
-    );
+    dialect.index_offset = inferrer.index_offset;
+    dialect.state_term_position =
+        return_values::infer_state_term_position(facts, &inferrer.candidacies);
     dialect.renumbers_entries = inferrer.renumbers_entries;
     dialect
 }
@@ -211,6 +208,30 @@ impl<'a> DialectInferrer<'a> {
                 _ => None,
             })
         });
+        let mut requests = self.parse_requests(calls, terms, entries);
+        let has_empty_log_term = self.infer_log_position(&mut chooser, kind, &mut requests);
+        match kind {
+            APPEND_ENTRIES => self.infer_replication_fields(&mut chooser, entries, &requests),
+            REQUEST_VOTE => {
+                chooser.reading.real_vote =
+                    find_real_vote_field(self.facts, calls, &chooser.unassigned_paths);
+            }
+            _ => {}
+        }
+        let snapshot =
+            if kind == APPEND_ENTRIES { self.infer_inline_snapshot(&requests) } else { None };
+        let reply = self.infer_reply_format(kind, &requests);
+        MethodFormat { kind, reply, request: chooser.reading, snapshot, has_empty_log_term }
+    }
+
+    /// Extracts what the requests of `calls` reveal about their log entries. `entries` is the path
+    /// of the field that contains the entries. The result's `indices` are still empty.
+    fn parse_requests<'c>(
+        &self,
+        calls: &'c [&'c SampledRpc<'c>],
+        terms: Vec<Option<i128>>,
+        entries: Option<&str>,
+    ) -> ParsedRequests<'c> {
         let lengths = calls.iter().map(|call| {
             non_empty_list_at(&call.request, entries)
                 .map_or(0, |list| list.length.try_into().unwrap_or(0))
@@ -222,34 +243,37 @@ impl<'a> DialectInferrer<'a> {
             Some(last - i128::try_from(list.length).ok()?)
         });
         let indices_from_start = indices_from_start.collect();
-        let mut requests = ParsedRequests {
+        ParsedRequests {
             calls,
             terms,
             indices: Vec::new(),
             indices_from_start,
             entry_counts: lengths.collect(),
-        };
-        let has_empty_log_term = self.infer_log_position(&mut chooser, kind, &mut requests);
-        match kind {
-            APPEND_ENTRIES => {
-                self.infer_commit_field(&mut chooser, calls);
-                chooser
-                    .reading
-                    .paths
-                    .append(&mut self.infer_entry_fields(entries, &requests).paths);
-                let command = chooser.reading.paths.get(&Part::Command).and_then(Option::as_deref);
-                let keys = calls.iter().map(|call| (call.raft, call.to, call.sent_at));
-                self.prev_indices.extend(
-                    keys.zip(&requests.indices).filter_map(|(key, prev)| Some((key, (*prev)?))),
-                );
-                self.renumbers_entries |= self.detect_renumbering(&requests, entries, command);
-            }
-            REQUEST_VOTE => {
-                chooser.reading.real_vote =
-                    find_real_vote_field(self.facts, calls, &chooser.unassigned_paths);
-            }
-            _ => {}
         }
+    }
+
+    /// Chooses the fields that only `AppendEntries` has, which are the commit index and the fields
+    /// of a log entry. Also records how the requests number the entries.
+    fn infer_replication_fields(
+        &mut self,
+        chooser: &mut FieldChooser<'_>,
+        entries: Option<&str>,
+        requests: &ParsedRequests<'_>,
+    ) {
+        let calls = requests.calls;
+        self.infer_commit_field(chooser, calls);
+        chooser.reading.paths.append(&mut self.infer_entry_fields(entries, requests).paths);
+        let command = chooser.reading.paths.get(&Part::Command).and_then(Option::as_deref);
+        let keys = calls.iter().map(|call| (call.raft, call.to, call.sent_at));
+        self.prev_indices
+            .extend(keys.zip(&requests.indices).filter_map(|(key, prev)| Some((key, (*prev)?))));
+        self.renumbers_entries |= self.detect_renumbering(requests, entries, command);
+    }
+
+    /// Infers the format of the snapshots that a Raft sends in `AppendEntries` requests without a
+    /// previous log index. Returns `None` if no request, or every request, looks like a snapshot.
+    fn infer_inline_snapshot(&mut self, requests: &ParsedRequests<'_>) -> Option<Reading> {
+        let calls = requests.calls;
         let without_index =
             calls.iter().zip(&requests.indices).filter(|(_, index)| index.is_none());
         let has_snapshot = |call: &&SampledRpc<'_>| {
@@ -259,10 +283,9 @@ impl<'a> DialectInferrer<'a> {
                 .any(|field| field.path.contains("snap") && field.value.number().is_some())
         };
         let snapshots: Vec<_> = without_index.map(|(call, _)| *call).filter(has_snapshot).collect();
-        let snapshot = (kind == APPEND_ENTRIES && (1..calls.len()).contains(&snapshots.len()))
-            .then(|| self.infer_method(INSTALL_SNAPSHOT, &snapshots).request);
-        let reply = self.infer_reply_format(kind, &requests);
-        MethodFormat { kind, reply, request: chooser.reading, snapshot, has_empty_log_term }
+        (1..calls.len())
+            .contains(&snapshots.len())
+            .then(|| self.infer_method(INSTALL_SNAPSHOT, &snapshots).request)
     }
 
     /// Chooses the field that contains the sender's term, and returns its path. The evidence is
@@ -307,131 +330,6 @@ impl<'a> DialectInferrer<'a> {
                 }
             }
         })
-    }
-
-    /// Chooses the fields for the term and the index of the log entry that a request refers to, and
-    /// infers the index offset.
-    ///
-    /// The first requests of a run refer to an empty log, which reveals the index that means "no
-    /// entry". Later requests refer to entries that `Start` has created. Returns whether even the
-    /// requests for an empty log have a positive term.
-    fn infer_log_position(
-        &mut self,
-        chooser: &mut FieldChooser<'_>,
-        kind: &str,
-        requests: &mut ParsedRequests<'_>,
-    ) -> bool {
-        let (calls, (parts, _)) = (requests.calls, request_parts(kind));
-        let term = chooser.choose(parts[2], |field, call_index, value| {
-            let term = value.number()?;
-            if let Some(index) =
-                requests.indices_from_start[call_index].filter(|_| !field.has_matching_name)
-            {
-                return Some(if index == 0 {
-                    term <= 0
-                } else {
-                    self.start_positions.contains(&(index, term))
-                });
-            }
-            Some(match kind {
-                // Accept any value in a snapshot field with a matching name, because a wrong
-                // snapshot term is a common bug that can appear from the first snapshot on.
-                INSTALL_SNAPSHOT => field.has_matching_name || self.request_terms.contains(&term),
-                _ if term <= 0 => kind == APPEND_ENTRIES || calls[call_index].last_applied == 0,
-                _ if field.has_paper_name => self.is_near_known_term(term),
-                APPEND_ENTRIES => {
-                    term <= requests.terms[call_index]? && self.request_terms.contains(&term)
-                }
-                _ => term < requests.terms[call_index]? && self.request_terms.contains(&term),
-            })
-        });
-        let term_at = |call_index: usize| number_at(&calls[call_index].request, term);
-        // Prefer a request that carries entries, because a heartbeat may have fields that are not
-        // filled in.
-        let empty_log_call = (0..calls.len())
-            .filter(|call_index| term_at(*call_index).is_some_and(|term| term <= 0))
-            .min_by_key(|call_index| requests.entry_counts[*call_index] == 0);
-        let has_empty_log_term =
-            kind != INSTALL_SNAPSHOT && term.is_some() && empty_log_call.is_none();
-        let offset = |path: &str| {
-            let index = |call_index: usize| number_at(&calls[call_index].request, Some(path));
-            if kind == INSTALL_SNAPSHOT {
-                let matches_snapshot = |offset: &i128| {
-                    index(0).is_some_and(|index| self.facts.snapshots.contains(&(index + offset)))
-                };
-                let snapshot_offset = [self.index_offset, 0].into_iter().find(matches_snapshot);
-                return snapshot_offset
-                    .filter(|_| !self.renumbers_entries)
-                    .unwrap_or(self.index_offset);
-            }
-            let initial_calls = 0..calls.len().min(INITIAL_CALL_COUNT);
-            let min_index = || initial_calls.filter_map(index).min().filter(|_| has_empty_log_term);
-            let empty_index = empty_log_call.and_then(index).or_else(min_index);
-            // Some Rafts use -1 for an empty log but still count entries from 1. Detect this case
-            // by comparing with the results of `Start`.
-            let positions = || (0..calls.len()).filter_map(|i| index(i).zip(term_at(i)));
-            let start_matches = |offset| {
-                positions()
-                    .filter(|(index, term)| self.start_positions.contains(&(index + offset, *term)))
-                    .count()
-            };
-            let has_zero = positions().any(|(index, term)| index == 0 && term > 0);
-            if empty_index == Some(-1) && !has_zero && start_matches(0) > start_matches(1) {
-                return 0;
-            }
-            empty_index.map_or(self.index_offset, |empty_index| (-empty_index).clamp(-1, 1))
-        };
-        let offsets: HashMap<_, _> =
-            chooser.unassigned_paths.iter().map(|path| (*path, offset(path))).collect();
-        let index = chooser.choose(parts[3], |field, call_index, value| {
-            let (index, term) =
-                (normalize_index(value.number()?, offsets[field.path]), term_at(call_index)?);
-            match () {
-                // Reject a field that is named after commands. It counts only client commands, and
-                // may equal a log index by chance.
-                () if self.renumbers_entries && contains_any(field.path, &["command", "cmd"]) => {
-                    Some(false)
-                }
-                // This Raft uses different indices in its log than `Start` returns. Compare with
-                // the leader's next `AppendEntries` instead, which continues right after the
-                // snapshot.
-                () if self.renumbers_entries && kind == INSTALL_SNAPSHOT => {
-                    let SampledRpc { raft, to, returned_at, reply: Some(_), .. } =
-                        *calls[call_index]
-                    else {
-                        return None;
-                    };
-                    let mut later =
-                        self.prev_indices.range((raft, to, returned_at)..=(raft, to, usize::MAX));
-                    Some(*later.next()?.1 == index)
-                }
-                () if !field.has_matching_name
-                    && requests.indices_from_start[call_index]
-                        .is_some_and(|after| after != index) =>
-                {
-                    Some(false)
-                }
-                () if term <= 0 && kind != INSTALL_SNAPSHOT => Some(index == 0),
-                () if self.start_positions.contains(&(index, term)) => Some(true),
-                // `Start` never returned this index and term, but they may belong to a no-op entry.
-                // Count them as evidence against the field only if its name does not suggest a log
-                // index.
-                () => (!field.has_matching_name).then_some(false),
-            }
-        });
-        let offset = index.map_or(self.index_offset, |path| offsets[path]);
-        let empty_index =
-            empty_log_call.and_then(|call_index| number_at(&calls[call_index].request, index));
-        self.skips_index_zero |= kind == APPEND_ENTRIES && offset == 0 && empty_index == Some(-1);
-        requests.indices = calls
-            .iter()
-            .map(|call| Some(normalize_index(number_at(&call.request, index)?, offset)))
-            .collect();
-        chooser.reading.offset = offset;
-        if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
-            self.index_offset = offset;
-        }
-        has_empty_log_term
     }
 
     /// Returns whether `number` is a term that a request has used, or differs from such a term by

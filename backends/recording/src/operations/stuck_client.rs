@@ -7,10 +7,11 @@ use protocol::hint::{Explanation as Headline, Part};
 
 use super::Explanation;
 use super::requests::{Requests, Server};
-use super::suspects::{ONE_SERVER, SHARD_NEVER_READY, STOPPED_GROUP};
+use super::suspects::{ONE_SERVER, SHARD_NEVER_READY, STOPPED_GROUP, Suspect};
 use super::wording::Names;
 use crate::event_log::{ClientCall, EventKind, EventLog};
 use crate::lanes::Lanes;
+use crate::participants::NodeId;
 use crate::values::{format_value, normalize_name};
 
 /// Minimum number of useless requests in a row. A correct client may try a server a few times.
@@ -22,6 +23,23 @@ const MIN_ONE_SERVER_NS: u64 = 3_000_000_000;
 const MIN_UNRECEIVED_NS: u64 = 10_000_000_000;
 /// The report points to this many of the client's last requests in the log.
 const FOCUSED_REQUESTS: usize = 5;
+
+/// Maps each lane to its last incarnation, and to the event that stopped that incarnation.
+type FinalServers = BTreeMap<usize, (Server, Option<usize>)>;
+
+/// A client's request, as the index of the event that sent it and the index of its RPC call.
+type SentRequest = (usize, usize);
+
+/// The way in which a client is stuck.
+struct Finding<'a> {
+    /// The useless requests that the client sent in a row at the end of the run.
+    tail: &'a [SentRequest],
+    /// What the client does, as a phrase that follows "the client".
+    behavior: String,
+    suspect: Option<Suspect>,
+    /// A sentence about the replies to the requests in `tail`.
+    result: String,
+}
 
 pub(super) struct StuckClientSearch<'a> {
     pub(super) event_log: &'a EventLog,
@@ -42,8 +60,7 @@ impl StuckClientSearch<'_> {
         pending.find_map(|call| self.examine(call, &servers))
     }
 
-    /// Maps each lane to its last incarnation, and to the event that stopped that incarnation.
-    fn final_servers(&self) -> BTreeMap<usize, (Server, Option<usize>)> {
+    fn final_servers(&self) -> FinalServers {
         let mut servers = BTreeMap::new();
         for (index, event) in self.event_log.events.iter().enumerate() {
             if matches!(event.kind, EventKind::NodeStarted | EventKind::NodeCrashed)
@@ -59,86 +76,21 @@ impl StuckClientSearch<'_> {
         servers
     }
 
-    fn examine(
-        &self,
-        operation: &ClientCall,
-        servers: &BTreeMap<usize, (Server, Option<usize>)>,
-    ) -> Option<Explanation> {
-        let Self { event_log, requests, names, .. } = *self;
+    /// Describes `operation` if its client is stuck.
+    fn examine(&self, operation: &ClientCall, servers: &FinalServers) -> Option<Explanation> {
+        let Self { event_log, names, .. } = *self;
         let start = &event_log.events[operation.start_event];
         let EventKind::ClientCall(text) = &start.kind else { return None };
-        let ns = |event: usize| event_log.events[event].ns;
-        let mut sent = requests.sent_by(start.node, operation.start_event..usize::MAX);
-        // Ignore the client's other requests, such as its queries for the configuration.
         let key = operation.texts.first()?;
-        let about_key: Vec<_> =
-            sent.iter().copied().filter(|(_, call)| requests.mentions(*call, key)).collect();
-        if !about_key.is_empty() {
-            sent = &about_key;
-        }
-        // The end of the run may have interrupted the last request.
-        if event_log.calls[sent.last()?.1].returned.is_none() {
-            sent = &sent[..sent.len() - 1];
-        }
+        let sent = self.sent_requests(operation, key)?;
         let &(last_event, last_call) = sent.last()?;
-        if event_log.events.last()?.ns.saturating_sub(ns(last_event)) > MIN_UNRECEIVED_NS {
+        if event_log.events.last()?.ns.saturating_sub(self.ns(last_event)) > MIN_UNRECEIVED_NS {
             return None;
         }
-        let last_requests = |min_ns: u64, is_useless: &dyn Fn(usize) -> bool| {
-            let count = sent.iter().rev().take_while(|(_, call)| is_useless(*call)).count();
-            let tail = &sent[sent.len() - count..];
-            (count >= MIN_REQUESTS && ns(last_event).saturating_sub(ns(tail[0].0)) >= min_ns)
-                .then_some(tail)
-        };
-        let target = |call: usize| servers.get(&requests.receivers[call]?);
-        let is_refused_by_one_server = |call: usize| {
-            requests.receivers[call] == requests.receivers[last_call]
-                && (event_log.calls[call].returned.as_ref())
-                    .is_some_and(|(_, reply)| reply.as_deref().is_none_or(denies_leadership))
-        };
-        let one_server = last_requests(MIN_ONE_SERVER_NS, &is_refused_by_one_server)
-            .zip(target(last_call))
-            .filter(|(tail, (server, _))| self.has_other_leader(*server, tail[0].0));
-
-        let (tail, behavior, suspect, result) = if let Some((tail, (server, _))) = one_server {
-            let reply = tail.iter().rev().find_map(|(_, call)| event_log.calls[*call].reply());
-            let result = reply.map_or("the client got no reply".to_owned(), |reply| {
-                format!("the last reply was {}", format_value(reply))
-            });
-            let behavior = format!("tries only {}", names.server(*server));
-            (tail, behavior, Some(ONE_SERVER), result)
-        } else if let Some(tail) =
-            last_requests(MIN_UNRECEIVED_NS, &|call| !requests.is_handled(call))
-        {
-            // The cluster and the stop event of each server that the client tries.
-            let stops: Option<BTreeSet<_>> = (tail.iter().rev().take(MIN_REQUESTS))
-                .map(|(_, call)| target(*call).and_then(|(server, stop)| stop.zip(server.cluster)))
-                .collect();
-            let has_running_group =
-                servers.values().any(|(server, stop)| server.cluster.is_some() && stop.is_none());
-            let result = "no server received these requests".to_owned();
-            match stops.as_ref().and_then(BTreeSet::last).filter(|(stop, cluster)| {
-                ns(last_event).saturating_sub(ns(*stop)) >= MIN_UNRECEIVED_NS
-                    && has_running_group
-                    && (servers.values())
-                        .all(|(server, stop)| server.cluster != Some(*cluster) || stop.is_some())
-            }) {
-                Some(&(stop, cluster)) => {
-                    let (group, time) = (names.cluster(cluster), names.time(stop));
-                    let behavior = format!("keeps trying {group}, which was shut down at {time}");
-                    (tail, behavior, Some(STOPPED_GROUP), result)
-                }
-                None => (tail, "reaches no server".to_owned(), None, result),
-            }
-        } else {
-            let tail = last_requests(MIN_UNRECEIVED_NS, &|_| self.is_last_resort)?;
-            let replies = requests.last_replies(start.node, key, tail[0].0..usize::MAX).join(", ");
-            if !normalize_name(&replies).contains("wronggroup") {
-                return None;
-            }
-            let behavior = "finds no group that serves the key".to_owned();
-            (tail, behavior, Some(SHARD_NEVER_READY), format!("the last replies were {replies}"))
-        };
+        let Finding { tail, behavior, suspect, result } = self
+            .find_only_one_server(&sent, servers)
+            .or_else(|| self.find_unreceived(&sent, servers))
+            .or_else(|| self.find_unserved_key(&sent, start.node, key))?;
         let client = self.lanes.node_lane(start.node)?;
         let mut headline = Headline::without_hint(format!(
             "client {client}'s {text}, called at {}, never returned, and the client {behavior}",
@@ -152,12 +104,120 @@ impl StuckClientSearch<'_> {
             tail.len(),
             event_log.calls[last_call].describe()
         );
-        let from_ns = ns(tail[tail.len() - FOCUSED_REQUESTS].0);
+        let from_ns = self.ns(tail[tail.len() - FOCUSED_REQUESTS].0);
         Some(Explanation {
             lines: vec![headline.into(), repeats, result],
             listed_start_events: vec![operation.start_event],
-            log_focus: LogFocus::new(key, from_ns, ns(last_event)),
+            log_focus: LogFocus::new(key, from_ns, self.ns(last_event)),
         })
+    }
+
+    /// Returns the requests that the client has sent for `operation`, whose key is `key`.
+    fn sent_requests(&self, operation: &ClientCall, key: &str) -> Option<Vec<SentRequest>> {
+        let client = self.event_log.events[operation.start_event].node;
+        let all = self.requests.sent_by(client, operation.start_event..usize::MAX);
+        // Ignore the client's other requests, such as its queries for the configuration.
+        let about_key: Vec<_> =
+            all.iter().copied().filter(|(_, call)| self.requests.mentions(*call, key)).collect();
+        let mut sent = if about_key.is_empty() { all.to_vec() } else { about_key };
+        // The end of the run may have interrupted the last request.
+        if self.event_log.calls[sent.last()?.1].returned.is_none() {
+            sent.pop();
+        }
+        Some(sent)
+    }
+
+    /// Detects a client that tries only one server, although another server is the leader.
+    fn find_only_one_server<'s>(
+        &self,
+        sent: &'s [SentRequest],
+        servers: &FinalServers,
+    ) -> Option<Finding<'s>> {
+        let Self { event_log, requests, names, .. } = *self;
+        let receiver = requests.receivers[sent.last()?.1]?;
+        let is_refused_by_receiver = |call: usize| {
+            requests.receivers[call] == Some(receiver)
+                && (event_log.calls[call].returned.as_ref())
+                    .is_some_and(|(_, reply)| reply.as_deref().is_none_or(denies_leadership))
+        };
+        let tail = self.useless_tail(sent, MIN_ONE_SERVER_NS, is_refused_by_receiver)?;
+        let &(server, _) = servers.get(&receiver)?;
+        if !self.has_other_leader(server, tail[0].0) {
+            return None;
+        }
+        let reply = tail.iter().rev().find_map(|(_, call)| event_log.calls[*call].reply());
+        let result = reply.map_or("the client got no reply".to_owned(), |reply| {
+            format!("the last reply was {}", format_value(reply))
+        });
+        let behavior = format!("tries only {}", names.server(server));
+        Some(Finding { tail, behavior, suspect: Some(ONE_SERVER), result })
+    }
+
+    /// Detects a client whose requests no server receives, for example because the client keeps
+    /// trying a group that was shut down.
+    fn find_unreceived<'s>(
+        &self,
+        sent: &'s [SentRequest],
+        servers: &FinalServers,
+    ) -> Option<Finding<'s>> {
+        let Self { requests, names, .. } = *self;
+        let tail = self.useless_tail(sent, MIN_UNRECEIVED_NS, |call| !requests.is_handled(call))?;
+        let last_ns = self.ns(tail.last()?.0);
+        let target = |call: usize| servers.get(&requests.receivers[call]?);
+        // The cluster and the stop event of each server that the client tries.
+        let stops: Option<BTreeSet<_>> = (tail.iter().rev().take(MIN_REQUESTS))
+            .map(|(_, call)| target(*call).and_then(|(server, stop)| stop.zip(server.cluster)))
+            .collect();
+        let has_running_group =
+            servers.values().any(|(server, stop)| server.cluster.is_some() && stop.is_none());
+        let stopped_group = stops.as_ref().and_then(BTreeSet::last).filter(|(stop, cluster)| {
+            last_ns.saturating_sub(self.ns(*stop)) >= MIN_UNRECEIVED_NS
+                && has_running_group
+                && (servers.values())
+                    .all(|(server, stop)| server.cluster != Some(*cluster) || stop.is_some())
+        });
+        let behavior = stopped_group.map_or("reaches no server".to_owned(), |&(stop, cluster)| {
+            let (group, time) = (names.cluster(cluster), names.time(stop));
+            format!("keeps trying {group}, which was shut down at {time}")
+        });
+        let result = "no server received these requests".to_owned();
+        Some(Finding { tail, behavior, suspect: stopped_group.map(|_| STOPPED_GROUP), result })
+    }
+
+    /// Detects a client that is told that `key` belongs to another group.
+    fn find_unserved_key<'s>(
+        &self,
+        sent: &'s [SentRequest],
+        client: Option<NodeId>,
+        key: &str,
+    ) -> Option<Finding<'s>> {
+        let tail = self.useless_tail(sent, MIN_UNRECEIVED_NS, |_| self.is_last_resort)?;
+        let replies = self.requests.last_replies(client, key, tail[0].0..usize::MAX).join(", ");
+        normalize_name(&replies).contains("wronggroup").then(|| Finding {
+            tail,
+            behavior: "finds no group that serves the key".to_owned(),
+            suspect: Some(SHARD_NEVER_READY),
+            result: format!("the last replies were {replies}"),
+        })
+    }
+
+    /// Returns the requests at the end of `sent` whose calls satisfy `is_useless`. Returns `None`
+    /// if there are fewer than [`MIN_REQUESTS`], or if they span less than `min_ns` nanoseconds.
+    fn useless_tail<'s>(
+        &self,
+        sent: &'s [SentRequest],
+        min_ns: u64,
+        is_useless: impl Fn(usize) -> bool,
+    ) -> Option<&'s [SentRequest]> {
+        let count = sent.iter().rev().take_while(|(_, call)| is_useless(*call)).count();
+        let tail = &sent[sent.len() - count..];
+        let span_ns = self.ns(tail.last()?.0).saturating_sub(self.ns(tail[0].0));
+        (count >= MIN_REQUESTS && span_ns >= min_ns).then_some(tail)
+    }
+
+    /// Returns the time of `event`, in nanoseconds.
+    fn ns(&self, event: usize) -> u64 {
+        self.event_log.events[event].ns
     }
 
     /// Returns whether another server in the cluster of `server` has acted as the leader after
