@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 use confine::files::Links;
 use confine::walk::Walk;
 
+use super::course_check::read_course_lab;
 use super::fetch::{DOWNLOADING_PREFIX, download_error};
 use super::lab::Lab;
-use super::{GoBuilder, read_course_lab, stage};
+use super::{GoBuilder, stage};
 use crate::exit::{Result, Stop};
 use crate::plan::course::Course;
 use crate::terminal::Activity;

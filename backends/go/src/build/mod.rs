@@ -21,6 +21,8 @@
 //! | `refusals` | finds forbidden code in a submission |
 //! | `suites` | groups tests into suites by their names |
 //! | `multi_lab` | combines several labs of a course into one catalogue |
+//! | `course_check` | validates a course's files without a submission |
+//! | `fingerprint` | identifies the files and settings that a stored result depends on |
 //! | `carried` | collects the files that an offline autograder needs |
 //! | `script`, `shell/` | generate Go tests from a test script, and interpret bash |
 //! | `stage` | writes the instrumented sources to a build folder |
@@ -57,10 +59,12 @@ pub mod carried;
 mod cgo;
 mod command;
 mod compile;
+mod course_check;
 mod data;
 mod dependencies;
 mod errors;
 mod fetch;
+mod fingerprint;
 mod hidden_tests;
 mod hooks;
 mod imports;
@@ -95,29 +99,27 @@ use std::ffi::OsString;
 use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, Once, PoisonError};
+use std::sync::Mutex;
 use std::time::Instant;
 
-use backend::work;
 use protocol::Catalogue;
 use regex_lite::Regex;
 use reports::remarks::{Note, Subject};
 use runner::Program;
-use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
-use crate::cache::{self, short_name};
+use crate::cache;
 use crate::diagnosis::CompileError;
 use crate::exit::{Defect, NO_TESTS, Result, Stop};
 use crate::harness::{Harness, Wanted, adopt_orphans};
 use crate::machine;
-use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
 use crate::refusal::refused;
-use crate::settings::Base;
-use crate::settings::{Disputes, GoClock, Violations};
+use crate::settings::{Base, GoClock};
 use crate::signals::Interrupt;
-use crate::terminal::{self, Activity};
+use crate::terminal::Activity;
+pub use fingerprint::hash;
+pub(crate) use fingerprint::{former_hash, is_rejected};
 use lab::Lab;
 use network::NetworkAccess;
 use runtime::PatchedRuntime;
@@ -346,101 +348,6 @@ impl<'a> GoBuilder<'a> {
         Ok(start.elapsed().as_secs_f64())
     }
 
-    /// Validates the course's files, and returns the suites of the course's tests.
-    ///
-    /// Prints a warning if the Go version is untested, because the course staff does not read each
-    /// student's report.
-    pub fn suites(&self, course: &Course) -> Result<Catalogue> {
-        static WARNED: Once = Once::new();
-        if let Some(remark) =
-            runtime::untested_version_note(&self.toolchain, self.patched_runtime.is_some())
-        {
-            WARNED.call_once(|| terminal::warn(&remark));
-        }
-        course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
-        if course.labs.is_empty() {
-            self.catalogue(&read_course_lab(course)?)
-        } else {
-            self.combined_suites(course)
-        }
-    }
-
-    /// Validates the course's files by compiling them without a submission.
-    ///
-    /// Fails if the course's files already contain the code that students must write, for example
-    /// an unchanged copy of the starter code. Such files would replace the students' work. Also
-    /// warns about each file that seems to be left over from the starter code.
-    fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
-        let checked = || self.checked_packages.lock().unwrap_or_else(PoisonError::into_inner);
-        if checked().contains(&course.package) {
-            return Ok(());
-        }
-        let lab = read_course_lab(course)?;
-        let stage = self.create_stage()?;
-        let judge = self.ensure_judge(activity)?;
-        activity.at("compiling the course's tests");
-        let mut outcome = self.compile(&lab, stage.path(), &judge)?;
-        outcome.errors = errors::normalize(&outcome.errors, true);
-        let course_error = errors::find_course_error(&outcome.errors, &lab, course);
-        if let Some(reason) =
-            course_error.or_else(|| lab.complete_package_error(&outcome.errors, course))
-        {
-            let folder = course.folder.display();
-            return Err(Stop::usage(format!(
-                "cannot use the course's tests in `{folder}`: {reason}"
-            )));
-        }
-        if outcome.is_ok || errors::are_starter_errors(&outcome.errors) {
-            return Err(Stop::usage(format!(
-                "the folder with the course's tests, `{}`, also contains the code that students \
-                 must write. That code would replace each student's work. {}",
-                course.folder.display(),
-                course.starter_removal_advice(&course.package)
-            )));
-        }
-        for file in course.skeletons().keys() {
-            terminal::warn(&format!(
-                "the course's file `{}` looks like starter code, but it replaces each student's \
-                 file with the same name. If students write this file, remove it from the course's \
-                 folder",
-                course.folder.join(file).display()
-            ));
-        }
-        checked().push(course.package.clone());
-        Ok(())
-    }
-
-    /// Returns the settings and versions that a result depends on, as pairs of name and value. The
-    /// submission, the plan and the seed are not included.
-    pub fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
-        let mut hash = Sha256::new();
-        for lab_course in course.each() {
-            let lab = read_course_lab(&lab_course)?;
-            lab.hash_build_inputs(&lab.package, &mut hash);
-            lab.programs
-                .iter()
-                .for_each(|program| lab.hash_build_inputs(&program.package, &mut hash));
-            lab.data.files.iter().for_each(|(path, bytes)| lab::hash_file(&mut hash, path, bytes));
-        }
-        let settings = &self.base.settings;
-        let mut terms = vec![
-            ("sandbox", self.base.sandbox.mode().to_string()),
-            ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
-            ("go.race", self.detects_races.to_string()),
-            ("go.flags", settings.flags.join(" ")),
-            ("go.violations", (settings.violations == Violations::Fail).to_string()),
-            ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
-            ("go.suites", format!("{:?}", settings.suites)),
-            ("the simulated date", self.base.date.to_string()),
-            ("compiler", self.toolchain.version.clone()),
-            ("the judge", self.judge_cache_key()),
-            ("the course's tests", short_name(hash)),
-        ];
-        // Omit the default, because the terms that earlier releases stored do not have this key.
-        terms.extend((settings.pacing == Some(false)).then(|| ("go.pacing", "false".to_owned())));
-        Ok(terms)
-    }
-
     fn catalogue(&self, lab: &Lab) -> Result<Catalogue> {
         multi_lab::lab_catalogue(lab, &self.base.settings.suites)
     }
@@ -512,43 +419,6 @@ impl<'a> GoBuilder<'a> {
         let stop = stop.with_notes(newer_go_note.as_slice());
         Err(Stop { on_files: lab.unused_file_notes.clone().into(), ..stop })
     }
-}
-
-/// Reads a lab that consists only of the course's files, without a submission.
-fn read_course_lab(course: &Course) -> Result<Lab> {
-    let (folder, course) = (PathBuf::new(), Some(course.clone()));
-    let empty_package = GoPackage::new(folder, None, course);
-    Lab::read(&empty_package).map_err(Stop::usage)
-}
-
-/// Adds the files of the submission `package` that the build uses to `hash`. If the submission
-/// cannot be read as a lab, adds the files that the default `work::Rules` select instead.
-pub fn hash(package: &GoPackage, hash: &mut Sha256) {
-    if !package.labs.is_empty() {
-        return package.labs.iter().for_each(|lab| self::hash(lab, hash));
-    }
-    if let Ok(lab) = Lab::read(package) {
-        return lab.hash_submission(hash);
-    }
-    let folder = package.root.as_ref().unwrap_or(&package.folder);
-    work::Files::read(folder, work::Rules::default()).add_to(hash);
-}
-
-/// Like [`hash`], but computes the hash that version 1.1 of the grader used. Class results from
-/// version 1.1 identify each submission by this older hash.
-pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
-    for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        match Lab::read_with_v1_1_paths(package) {
-            Ok(lab) => lab.hash_submission(hash),
-            Err(error) => hash.update(format!("{error:#}")),
-        }
-    }
-}
-
-/// Returns whether any lab of `package` cannot be read.
-pub(crate) fn is_rejected(package: &GoPackage) -> bool {
-    let mut labs = package.labs.iter().chain(package.labs.is_empty().then_some(package));
-    labs.any(|lab| Lab::read_with_v1_1_paths(lab).is_err())
 }
 
 /// Returns the error for a `package` without tests. The error blames the submission only if the

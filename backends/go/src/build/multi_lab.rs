@@ -11,8 +11,9 @@ use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
 use regex_lite::Regex;
 use reports::remarks::{Note, Subject};
 
+use super::course_check::read_course_lab;
 use super::lab::{Lab, base_name};
-use super::{GoBuilder, raft_interface, read_course_lab, script, suites};
+use super::{GoBuilder, raft_interface, script, suites};
 use crate::exit::{Defect, Result, Stop};
 use crate::harness::{Harness, Wanted, adopt_orphans};
 use crate::plan::course::Course;
@@ -37,6 +38,66 @@ impl GoBuilder<'_> {
         wanted: Wanted<'_>,
     ) -> Result<Harness> {
         let mut notes = Vec::new();
+        let parts = self.graded_lab_catalogues(submission, &mut notes)?;
+        let catalogue = merge_catalogues(&parts, &base_name(&submission.folder).to_string_lossy());
+        if catalogue.suites.is_empty() {
+            let message = format!("there are no tests in `{}`", submission.folder.display());
+            return Err(super::no_tests_error(
+                submission,
+                [vec![message], notes].concat().join(". Note: "),
+            ));
+        }
+        let start = Instant::now();
+        let judge = self.ensure_judge(&mut self.start_activity(&catalogue.submission, ""))?;
+        let toolkit_time = start.elapsed();
+        let unbuilt_failure =
+            Failure::new(FailureKind::Internal, "the lab that contains this test was not built");
+        let mut harness =
+            Harness { toolkit_time, ..self.failing_harness(&unbuilt_failure, &judge)? };
+        let wanted = wanted(&catalogue);
+        let is_wanted = |part: &LabCatalogue| {
+            part.catalogue.suites.iter().any(|suite| wanted.contains(&suite.id))
+        };
+        let mut build_errors = Vec::new();
+        let mut has_built = false;
+        for LabCatalogue { folder, catalogue } in parts.into_iter().filter(is_wanted) {
+            let package = submission.labs.iter().find(|lab| submission.lab_path(lab) == folder);
+            let lab_harness = match package.map(|lab| self.build_lab_with_retry(lab, &catalogue)) {
+                None => self.missing_lab_harness(&folder, &judge)?,
+                Some(Err(stop)) if stop.defect() == Some(Defect::DoesNotBuild) => {
+                    let lab_harness = self.unbuilt_lab_harness(&folder, &stop, &judge)?;
+                    build_errors.push(stop);
+                    lab_harness
+                }
+                Some(result) => result.inspect(|_| has_built = true)?,
+            };
+            let new_notes: Vec<_> =
+                lab_harness.notes.iter().filter(|note| !notes.contains(note)).cloned().collect();
+            notes.extend(new_notes);
+            harness.subjects.extend(lab_harness.subjects.iter().cloned());
+            harness.program.network |= lab_harness.program.network;
+            harness.parts.push(Harness { catalogue, ..lab_harness });
+        }
+        if build_errors.len() == 1 && harness.parts.len() == 1 {
+            return Err(build_errors.remove(0));
+        }
+        // If no lab was built, check the machine with a known-good lab, so that a broken machine
+        // does not cost the student points.
+        if !has_built && !build_errors.is_empty() {
+            self.trial()?;
+        }
+        notes.extend(submission.ungraded_test_notes());
+        Ok(Harness { catalogue, notes, unbuilt: build_errors, ..harness })
+    }
+
+    /// Returns the catalogue of each lab of the course. If there is no course, returns the
+    /// catalogue of each lab of `submission`. Adds a note to `notes` for each lab that cannot be
+    /// graded.
+    fn graded_lab_catalogues(
+        &self,
+        submission: &GoPackage,
+        notes: &mut Vec<String>,
+    ) -> Result<Vec<LabCatalogue>> {
         let parts = if let Some(course) = &submission.course {
             self.course_lab_catalogues(course)?
         } else {
@@ -68,71 +129,21 @@ impl GoBuilder<'_> {
                 folder.display()
             ));
         }
-        let catalogue = merge_catalogues(&parts, &base_name(&submission.folder).to_string_lossy());
-        if catalogue.suites.is_empty() {
-            let message = format!("there are no tests in `{}`", submission.folder.display());
-            return Err(super::no_tests_error(
-                submission,
-                [vec![message], notes].concat().join(". Note: "),
-            ));
-        }
-        let start = Instant::now();
-        let judge = self.ensure_judge(&mut self.start_activity(&catalogue.submission, ""))?;
-        let toolkit_time = start.elapsed();
-        let unbuilt_failure =
-            Failure::new(FailureKind::Internal, "the lab that contains this test was not built");
-        let mut harness =
-            Harness { toolkit_time, ..self.failing_harness(&unbuilt_failure, &judge)? };
-        let wanted = wanted(&catalogue);
-        let is_wanted = |part: &LabCatalogue| {
-            part.catalogue.suites.iter().any(|suite| wanted.contains(&suite.id))
-        };
-        let (mut build_errors, mut has_built) = (Vec::new(), false);
-        for LabCatalogue { folder, catalogue } in parts.into_iter().filter(is_wanted) {
-            let lab_harness =
-                match submission.labs.iter().find(|package| submission.lab_path(package) == folder)
-                {
-                    None => {
-                        let message = format!(
-                            "the submission does not contain the package `{}`",
-                            folder.display()
-                        );
-                        self.failing_harness(
-                            &Failure::new(FailureKind::NotImplemented, message),
-                            &judge,
-                        )?
-                    }
-                    Some(package) => match self.build_lab_with_retry(package, &catalogue) {
-                        Err(stop) if stop.defect() == Some(Defect::DoesNotBuild) => {
-                            let failure = build_failure(&folder, &stop);
-                            let notes = [&failure.message].into_iter().chain(&stop.on_files);
-                            let subjects =
-                                notes.map(|note| Note::new(note, Subject::Files)).collect();
-                            let lab_harness =
-                                Harness { subjects, ..self.failing_harness(&failure, &judge)? };
-                            build_errors.push(stop);
-                            lab_harness
-                        }
-                        result => result.inspect(|_| has_built = true)?,
-                    },
-                };
-            let new_notes: Vec<_> =
-                lab_harness.notes.iter().filter(|note| !notes.contains(note)).cloned().collect();
-            notes.extend(new_notes);
-            harness.subjects.extend(lab_harness.subjects.iter().cloned());
-            harness.program.network |= lab_harness.program.network;
-            harness.parts.push(Harness { catalogue, ..lab_harness });
-        }
-        if build_errors.len() == 1 && harness.parts.len() == 1 {
-            return Err(build_errors.remove(0));
-        }
-        // If no lab was built, check the machine with a known-good lab, so that a broken machine
-        // does not cost the student points.
-        if !has_built && !build_errors.is_empty() {
-            self.trial()?;
-        }
-        notes.extend(submission.ungraded_test_notes());
-        Ok(Harness { catalogue, notes, unbuilt: build_errors, ..harness })
+        Ok(parts)
+    }
+
+    /// Returns the harness for the lab in `folder`, which the submission does not contain.
+    fn missing_lab_harness(&self, folder: &Path, judge: &Path) -> Result<Harness> {
+        let message = format!("the submission does not contain the package `{}`", folder.display());
+        self.failing_harness(&Failure::new(FailureKind::NotImplemented, message), judge)
+    }
+
+    /// Returns the harness for the lab in `folder`, whose build failed with `stop`.
+    fn unbuilt_lab_harness(&self, folder: &Path, stop: &Stop, judge: &Path) -> Result<Harness> {
+        let failure = build_failure(folder, stop);
+        let notes = [&failure.message].into_iter().chain(&stop.on_files);
+        let subjects = notes.map(|note| Note::new(note, Subject::Files)).collect();
+        Ok(Harness { subjects, ..self.failing_harness(&failure, judge)? })
     }
 
     /// Builds one lab of a course. A build error without a source location may be the machine's

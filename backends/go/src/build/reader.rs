@@ -1,9 +1,18 @@
-//! Reads the files of a lab, and decides for each file whether the course's version or the
-//! submitted version is used.
+//! Reads the files of a lab, by following the imports of the tested package.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `sources` | chooses between the course's version and the submitted version of each file |
+//! | `modules` | determines the lab's module, and resolves imports |
+//! | `assembly` | reads the assembly files of a package |
+//! | `programs` | finds the programs and plugins that the tests start |
+//! | `layout` | selects the data files that a run gets |
 
 mod assembly;
 mod layout;
+mod modules;
 mod programs;
+mod sources;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,32 +20,28 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail, ensure};
 use confine::walk;
-
 use sha2::{Digest, Sha256};
 
 use super::base_folder::BaseFolder;
 use super::data::{self, DataFiles};
-use super::imports::{DEFAULT_MODULE_NAME, import_path, import_to_folder, resolve_relative};
+use super::imports::import_path;
 use super::lab::{self, Assembly, Executable, GeneratedPackage, Lab, SourceFile, base_name};
 use super::loops::apply_replacements;
-use super::module::{GO_MOD, GO_SUM, GoMod};
+use super::module::GoMod;
 use super::script;
 use crate::cache::short_name;
-use crate::files::{self, Links, SETTINGS_CAP};
+use crate::files::{self, Links};
 use crate::folders;
 use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
+use crate::plan::is_test;
 use crate::plan::package::GoPackage;
 use crate::plan::syntax::{GoFile, find_word_line};
-use crate::plan::{is_source, is_std_package, is_test};
 
 /// Maximum number of source files in a lab.
 const MAX_FILES: usize = 1000;
 /// Maximum total size of a lab's source files, in bytes.
 const MAX_BYTES: usize = 16 << 20;
-
-/// Maximum length of the import path of a third-party package, in bytes.
-const MAX_IMPORT_BYTES: usize = 500;
 
 impl Lab {
     /// Reads `package` and all files that are needed to build it.
@@ -111,7 +116,8 @@ impl Lab {
 
     fn from_reader(reader: LabReader<'_>, data: DataFiles, starts_programs: bool) -> Self {
         let package = reader.package;
-        let (mut notes, unused_file_notes) = (reader.notes(), reader.unused_file_notes());
+        let mut notes = reader.notes();
+        let unused_file_notes = reader.unused_file_notes();
         let left_out = [&*data.left_out, &reader.skipped_embeds].concat();
         notes.extend(file_list_note(
             &left_out,
@@ -213,75 +219,6 @@ impl<'a> LabReader<'a> {
         Ok(reader)
     }
 
-    /// Determines the lab's module name, and the other modules that the lab may use.
-    ///
-    /// If the course's tests are used, a student's `go.mod` cannot add dependencies. It sets the Go
-    /// version only if the course has no `go.mod`.
-    fn find_module(&mut self) {
-        let course_folder = self.package.course.as_ref().map(|course_folder| &course_folder.folder);
-        let read_text = |root: &Path, file: &str, links| {
-            files::text(&root.join(file), SETTINGS_CAP, links).ok()
-        };
-        let trusted_root = course_folder.or(self.package.root.as_ref());
-        // Use the nearest folder with a `go.mod`, because a course may have a separate module or
-        // GOPATH for each assignment.
-        let is_module = |folder: &&Path| {
-            trusted_root.is_some_and(|root| root.join(folder).join(GO_MOD).is_file())
-        };
-        let module_folder =
-            self.tested_folder.ancestors().find(is_module).unwrap_or(Path::new("")).to_owned();
-        let submitted_root = self.package.root.as_ref().map(|root| root.join(&module_folder));
-        let submitted_text =
-            submitted_root.and_then(|root| read_text(&root, GO_MOD, Links::Refused));
-        let submitted_go_mod = GoMod::parse(&submitted_text.unwrap_or_default());
-        self.submitted_module = submitted_go_mod.name();
-        let trusted_root = trusted_root.map(|root| root.join(&module_folder));
-        let trusted_go_mod = trusted_root
-            .as_ref()
-            .and_then(|folder| Some((folder, read_text(folder, GO_MOD, Links::Followed)?)));
-        self.go_mod =
-            trusted_go_mod.map_or(submitted_go_mod.language_only(), |(root, go_mod_text)| {
-                let mut module = GoMod::parse(&go_mod_text);
-                module.go_sum = read_text(root, GO_SUM, Links::Followed).unwrap_or_default();
-                module.resolve_replacements(root, course_folder.map(|_| &*module_folder));
-                module
-            });
-        let gopath = self.tested_folder.ancestors().skip(1).find(|folder| folder.ends_with("src"));
-        let mut name = self.go_mod.name();
-        if module_folder != Path::new("") {
-            let names = [name.take(), self.submitted_module.take()].into_iter().flatten();
-            self.go_mod.inner_modules.extend(names.map(|name| (name, module_folder.clone())));
-        } else if let Some(gopath) = gopath.filter(|_| name.is_none()) {
-            self.go_mod.inner_modules.push((String::new(), gopath.to_owned()));
-        }
-        let name = name.or_else(|| self.infer_module_name());
-        let name = name.or_else(|| self.submitted_module.clone()).filter(|name| !name.is_empty());
-        self.module_path = name.unwrap_or_else(|| DEFAULT_MODULE_NAME.to_owned());
-    }
-
-    /// Infers the module name from the imports of the tested package. The name is the part of an
-    /// import path that precedes a folder of the lab.
-    fn infer_module_name(&self) -> Option<String> {
-        let submitted_files = self.submitted_sources(&self.tested_folder);
-        let course_files = self
-            .course_sources
-            .iter()
-            .filter(|(file, _)| file.parent() == Some(&self.tested_folder));
-        let texts = course_files.map(|(_, text)| text).chain(submitted_files.values());
-        let imports = texts.flat_map(|text| GoFile::read(text).imports);
-        let mut paths = imports.map(|import| import.text).filter(|path| !is_std_package(path));
-        let module_prefix = |path: String| {
-            let parts: Vec<&str> = path.split('/').collect();
-            let folder_start = (0..parts.len()).find(|&start| {
-                import_to_folder(&parts[start..].join("/"))
-                    .is_some_and(|folder| self.has_sources(&folder))
-            });
-            let module = folder_start.map(|start| parts[..start].join("/"));
-            module.filter(|module| import_to_folder(module).is_some())
-        };
-        paths.find_map(module_prefix)
-    }
-
     /// Adds `files` from `folder` as the package with the import path `path`. Also adds all
     /// packages of the lab that they import, directly or indirectly.
     fn add_package(
@@ -329,19 +266,6 @@ impl<'a> LabReader<'a> {
             }
         }
         Ok(())
-    }
-
-    /// Returns whether `import` may be a third-party package. The path becomes an argument of
-    /// `go list`, so it is rejected if `go` could read it as a flag, a pattern or a file.
-    fn is_external_import(&self, import: &str) -> bool {
-        let has_host = import.split('/').next().is_some_and(|host| host.contains('.'));
-        let is_other_module = has_host && !Path::new(import).starts_with(&self.module_path);
-        import_to_folder(import).is_some()
-            && import.len() <= MAX_IMPORT_BYTES
-            && self.external_imports.len() < MAX_FILES
-            && import.starts_with(char::is_alphanumeric)
-            && !import.contains("...")
-            && (self.go_mod.requires(import) || (is_other_module && import.contains('/')))
     }
 
     /// Makes the data files in `folder` available to `//go:embed` in the package with the import
@@ -396,124 +320,6 @@ impl<'a> LabReader<'a> {
         )
     }
 
-    /// Resolves `import`, which appears in a file in `folder`, to a folder in the lab. Returns
-    /// `None` if the imported package is not part of the lab.
-    fn resolve_import(&self, folder: &Path, import: &str) -> Option<PathBuf> {
-        if import.starts_with('.') {
-            return resolve_relative(folder, import).filter(|target| self.has_sources(target));
-        }
-        let path = import_to_folder(import).filter(|_| !is_std_package(import))?;
-        let vendored = Path::new("vendor").join(&path);
-        if self.go_mod.requires(import) {
-            // If the course requires the module, use only the course's vendored copy, so that a
-            // student cannot replace the module.
-            let may_use_vendor =
-                self.package.course.is_none() || self.has_course_sources(&vendored);
-            return Some(vendored).filter(|folder| may_use_vendor && self.has_sources(folder));
-        }
-        let strip_module = |module: &String| path.strip_prefix(module).ok().map(Path::to_owned);
-        let inner_folders = self.go_mod.inner_modules.iter();
-        let inner_folders = inner_folders.filter_map(|(module, folder)| {
-            Some(folder.join(strip_module(module)?).components().collect())
-        });
-        // Also try the module name in the submission's `go.mod`, because a student may have renamed
-        // the module.
-        let module_folders =
-            self.submitted_module.iter().chain([&self.module_path]).filter_map(strip_module);
-        // As the last option, treat the import path itself as a folder, because code from before Go
-        // modules imports packages by folder name.
-        inner_folders
-            .chain(module_folders)
-            .chain([vendored, path.clone()])
-            .find(|folder| self.has_sources(folder))
-    }
-
-    /// Returns whether the course has Go files in this `folder` of the lab.
-    fn has_course_sources(&self, folder: &Path) -> bool {
-        self.course_sources.keys().any(|file| file.parent() == Some(folder))
-    }
-
-    /// Returns whether the course or the submission has Go files in this `folder` of the lab.
-    fn has_sources(&self, folder: &Path) -> bool {
-        *self.has_sources_by_folder.borrow_mut().entry(folder.to_owned()).or_insert_with(|| {
-            self.has_course_sources(folder) || !self.submitted_sources(folder).is_empty()
-        })
-    }
-
-    /// Selects the files with which the package in `folder` is built.
-    ///
-    /// In the tested package and in other packages that students write, course files take
-    /// precedence, and the submission provides the remaining files. Submitted tests are used only
-    /// if there is no course. Any other package comes entirely from the course, or entirely from
-    /// the submission if the course lacks it.
-    fn select_files(&mut self, folder: &Path) -> BTreeMap<PathBuf, SourceFile> {
-        let is_tested_package = folder == self.tested_folder;
-        let course = self.package.course.as_ref();
-        let is_written = course.is_some_and(|course| course.is_written(folder));
-        let is_relevant = |file: &Path| is_source(file) && (is_tested_package || !is_test(file));
-        let course_files =
-            self.course_sources.iter().filter(|(file, _)| file.parent() == Some(folder));
-        let course_files = course_files.filter(|(file, _)| is_relevant(file));
-        let course_files: BTreeMap<PathBuf, String> =
-            course_files.map(|(file, text)| (base_name(file), text.clone())).collect();
-        let mut files = BTreeMap::new();
-        for (file, text) in
-            self.submitted_sources(folder).into_iter().filter(|(file, _)| is_relevant(file))
-        {
-            let display_path = folder.join(&file).display().to_string();
-            let is_left_out = if is_tested_package {
-                is_test(&file) && course.is_some()
-            } else {
-                !is_written && !course_files.is_empty()
-            };
-            if let Some(course_text) = course_files.get(&file) {
-                // Compare line by line, because Git may have converted the line endings.
-                self.replaced_files
-                    .extend(course_text.lines().ne(text.lines()).then_some(display_path));
-            } else if is_left_out {
-                self.ignored_files.insert(display_path);
-            } else {
-                files.insert(file, SourceFile { text, is_from_course: false });
-            }
-        }
-        files.extend(
-            course_files
-                .into_iter()
-                .map(|(file, text)| (file, SourceFile { text, is_from_course: true })),
-        );
-        files.retain(|_, file| !has_ignore_constraint(&file.text));
-        files
-    }
-
-    /// Returns the contents of the submitted Go files in a `folder` of the lab, by file name.
-    fn submitted_sources(&self, folder: &Path) -> BTreeMap<PathBuf, String> {
-        self.submitted_files_matching(folder, is_source)
-    }
-
-    /// Returns the contents of the submitted files in a `folder` of the lab. Includes only the
-    /// files that `is_wanted` accepts. Symlinks that lead out of the lab are not followed.
-    fn submitted_files_matching(
-        &self,
-        folder: &Path,
-        is_wanted: fn(&Path) -> bool,
-    ) -> BTreeMap<PathBuf, String> {
-        let GoPackage { folder: package, root, .. } = self.package;
-        let (folder_on_disk, allowed_root) = match root {
-            _ if folder == self.tested_folder => (package.clone(), package),
-            Some(root) => (root.join(folder), root),
-            None => return BTreeMap::new(),
-        };
-        if !folder_on_disk.canonicalize().is_ok_and(|real_path| real_path.starts_with(allowed_root))
-        {
-            return BTreeMap::new();
-        }
-        let sources = walk::entries(folder_on_disk).filter(|entry| is_wanted(&entry.relative));
-        // Read one file more than the limit, so that `add_package` reports the excess.
-        let sources = sources.take(MAX_FILES + 1);
-        let text = |file: &Path| files::text(file, MAX_BYTES as u64, Links::Refused).ok();
-        sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
-    }
-
     /// Returns notes that list the submitted files which were replaced or ignored.
     fn unused_file_notes(&self) -> Vec<String> {
         let replaced_note = file_list_note(
@@ -549,13 +355,6 @@ fn file_list_note(files: &[String], heading: &str) -> Option<String> {
     (!files.is_empty()).then(|| protocol::cut(&format!("{heading}: {}", files.join(", "))))
 }
 
-/// Returns whether the source `text` has the build constraint `ignore`. Standalone programs in a
-/// package's folder use this constraint.
-fn has_ignore_constraint(text: &str) -> bool {
-    let head = text.lines().take_while(|line| !line.starts_with("package "));
-    head.map(str::trim).any(|line| line == "//go:build ignore" || line == "// +build ignore")
-}
-
 /// Returns whether the Go source `text` may start a subprocess or load a plugin.
 fn starts_programs(text: &str) -> bool {
     let imports = GoFile::read(text).imports;
@@ -580,7 +379,6 @@ fn hash_local_modules(folders: &[PathBuf]) -> String {
 #[cfg(test)]
 mod tests {
     use std::fs;
-
     use std::os::unix::fs::symlink;
 
     use super::*;

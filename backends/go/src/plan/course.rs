@@ -53,7 +53,7 @@ impl Course {
     /// # Errors
     /// Fails if the folder cannot be read, or contains no suitable package.
     pub fn read(folder: &Path, settings: &GoSettings, submission: Option<&Path>) -> Result<Self> {
-        let (configured, written) = (settings.package.as_deref(), settings.written.clone());
+        let configured = settings.package.as_deref();
         let folder_display = folder.display();
         let usage_error = |reason: &str| {
             Stop::usage(format!("cannot use the course's tests in `{folder_display}`: {reason}"))
@@ -61,7 +61,7 @@ impl Course {
         let read_error =
             |error: io::Error| usage_error(&format!("the folder cannot be read: {error}"));
         let mut folder = folder.canonicalize().map_err(read_error)?;
-        let mut survey = TestSurvey::search(&folder);
+        let survey = TestSurvey::search(&folder);
         let src_folder = folder.join("src");
         if !folder.join("go.mod").exists() && src_folder.is_dir() {
             folder = src_folder;
@@ -71,7 +71,8 @@ impl Course {
         let tested = tested_folders(&folder);
         let packages: BTreeSet<&Path> = tested.iter().map(PathBuf::as_path).collect();
         let incomplete = missing::incomplete_packages(&sources);
-        let course = Self { folder, written, incomplete, ..Self::default() };
+        let course =
+            Self { folder, written: settings.written.clone(), incomplete, ..Self::default() };
         let is_selected = |package: &&&Path| match (configured, submission) {
             (Some(configured), _) => **package == configured,
             (None, Some(path)) => packages.len() == 1 || path.ends_with(package),
@@ -91,22 +92,7 @@ impl Course {
                 package.display()
             ))),
             (Some(package), _) => {
-                // Report the skipped subpackages only if the user did not select the package in the
-                // settings.
-                let is_skipped = |folder: &&PathBuf| {
-                    configured.is_none() && folder.starts_with(package) && folder != package
-                };
-                for other in &tested {
-                    if is_skipped(&other) {
-                        let reason = "only the package in the parent folder is graded. To grade \
-                                      another package, set `package` under [go] in grader.toml";
-                        survey.mark_skipped(&course.folder.join(other), reason);
-                    } else {
-                        survey.mark_graded(&course.folder, other);
-                    }
-                }
-                let left_out = survey.into_notes(OUTSIDE_MODULE_REASON);
-                Ok(Self { package: package.to_path_buf(), left_out, ..course })
+                Ok(course.with_one_package(package, configured.is_some(), &tested, survey))
             }
             (None, _) if packages.is_empty() => Err(usage_error(
                 &[
@@ -124,36 +110,68 @@ impl Course {
                     package_list()
                 )))
             }
-            (None, None) => {
-                let has_source = |package: &Path| {
-                    sources.keys().any(|file| file.parent() == Some(package) && !is_test(file))
-                };
-                let is_lab = |folder: &PathBuf| course.is_written(folder) || !has_source(folder);
-                let (mut labs, complete): (Vec<_>, Vec<_>) =
-                    tested.iter().cloned().partition(is_lab);
-                let package = labs.first().cloned().ok_or_else(|| {
-                    let remedy = skeleton::removal_advice(&sources, &packages);
-                    usage_error(&format!(
-                        "every package in the folder is already complete, as in the starter code \
+            (None, None) => course.with_all_labs(&sources, &tested, survey).ok_or_else(|| {
+                let remedy = skeleton::removal_advice(&sources, &packages);
+                usage_error(&format!(
+                    "every package in the folder is already complete, as in the starter code \
                          for students. {remedy}"
-                    ))
-                })?;
-                for folder in &tested {
-                    survey.mark_graded(&course.folder, folder);
-                }
-                let names: Vec<_> =
-                    complete.iter().map(|folder| folder.display().to_string()).collect();
-                let reason = "the course's folder contains the complete code of these packages, so \
-                              their tests are not graded";
-                let mut left_out = survey.into_notes(OUTSIDE_MODULE_REASON);
-                left_out
-                    .extend((!names.is_empty()).then(|| format!("{reason}: {}", names.join(", "))));
-                if labs.len() == 1 {
-                    labs.clear();
-                }
-                Ok(Self { package, labs, left_out, ..course })
+                ))
+            }),
+        }
+    }
+
+    /// Selects `package` as the only graded package among the `tested` packages. `is_configured`
+    /// specifies whether the settings select that package.
+    fn with_one_package(
+        self,
+        package: &Path,
+        is_configured: bool,
+        tested: &BTreeSet<PathBuf>,
+        mut survey: TestSurvey,
+    ) -> Self {
+        // Report the skipped subpackages only if the user did not select the package in the
+        // settings.
+        let is_skipped =
+            |folder: &Path| !is_configured && folder.starts_with(package) && folder != package;
+        for other in tested {
+            if is_skipped(other) {
+                let reason = "only the package in the parent folder is graded. To grade another \
+                              package, set `package` under [go] in grader.toml";
+                survey.mark_skipped(&self.folder.join(other), reason);
+            } else {
+                survey.mark_graded(&self.folder, other);
             }
         }
+        let left_out = survey.into_notes(OUTSIDE_MODULE_REASON);
+        Self { package: package.to_path_buf(), left_out, ..self }
+    }
+
+    /// Selects each of the `tested` packages that students must complete. Returns `None` if the
+    /// course's `sources` contain the complete code of all these packages.
+    fn with_all_labs(
+        self,
+        sources: &BTreeMap<PathBuf, String>,
+        tested: &BTreeSet<PathBuf>,
+        mut survey: TestSurvey,
+    ) -> Option<Self> {
+        let has_source = |package: &Path| {
+            sources.keys().any(|file| file.parent() == Some(package) && !is_test(file))
+        };
+        let is_lab = |folder: &PathBuf| self.is_written(folder) || !has_source(folder);
+        let (mut labs, complete): (Vec<_>, Vec<_>) = tested.iter().cloned().partition(is_lab);
+        let package = labs.first().cloned()?;
+        for folder in tested {
+            survey.mark_graded(&self.folder, folder);
+        }
+        let names: Vec<_> = complete.iter().map(|folder| folder.display().to_string()).collect();
+        let reason = "the course's folder contains the complete code of these packages, so their \
+                      tests are not graded";
+        let mut left_out = survey.into_notes(OUTSIDE_MODULE_REASON);
+        left_out.extend((!names.is_empty()).then(|| format!("{reason}: {}", names.join(", "))));
+        if labs.len() == 1 {
+            labs.clear();
+        }
+        Some(Self { package, labs, left_out, ..self })
     }
 
     /// Returns whether `package` is a folder named `test` or `tests` in which students write no

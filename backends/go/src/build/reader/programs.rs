@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
 use super::LabReader;
+use super::sources::has_ignore_constraint;
 use crate::build::imports::{PROGRAM_FOLDER_PREFIX, resolve_relative};
 use crate::build::lab::{Executable, ProgramSpec, SourceFile, base_name};
 use crate::cache::short_name;
@@ -155,8 +156,7 @@ impl LabReader<'_> {
                 // If a folder has only one `main` function, all files in the folder belong to that
                 // program. The exception is a `main` file with an `ignore` constraint, which is
                 // built alone.
-                let is_whole_folder =
-                    main_count == 1 && !super::has_ignore_constraint(&source_file.text);
+                let is_whole_folder = main_count == 1 && !has_ignore_constraint(&source_file.text);
                 let source = if is_whole_folder { folder.clone() } else { folder.join(file) };
                 add(source, &file.with_extension(""), main_count == 0);
             }
