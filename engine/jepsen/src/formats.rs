@@ -52,7 +52,7 @@ fn parse_events(text: &str) -> Result<Events, Malformed> {
         let start = rest.trim_start_matches(|character: char| {
             character != '\n' && (character.is_whitespace() || "[](),".contains(character))
         });
-        let malformed = |reason: String| Malformed { line, why: reason };
+        let malformed = |why: String| Malformed { line, why };
         let is_map = start.starts_with(['{', '#']) && !(is_log && is_in_message);
         let (fields, after) = if is_map {
             is_in_message = false;

@@ -151,14 +151,14 @@ impl<'a, M: Model> Search<'a, M> {
             applied: 0,
             state: initial.unwrap_or_else(|| model.initial()),
         };
-        let (stack, seen, steps) = (Vec::new(), HashMap::new(), spans.len() as u64);
+        let steps = spans.len() as u64;
         let mut search = Self {
             model,
             spans,
             returns,
             unknown,
-            stack,
-            visited_states: seen,
+            stack: Vec::new(),
+            visited_states: HashMap::new(),
             furthest_return: 0,
             steps,
         };

@@ -167,17 +167,17 @@ impl<'a> GoBuilder<'a> {
         shows_progress: bool,
     ) -> Result<Self> {
         let toolchain = Toolchain::find(base.settings.toolchain.as_deref())?;
-        let race = race || base.settings.race;
+        let detects_races = race || base.settings.race;
         // Use the `synctest` clock with the race detector. The seeded runtime cannot make the
         // detector's threads and memory deterministic.
-        let clock = if race { Some(GoClock::Synctest) } else { base.settings.clock };
+        let clock = if detects_races { Some(GoClock::Synctest) } else { base.settings.clock };
         let patched_runtime = PatchedRuntime::for_toolchain(&toolchain, clock)?;
         let target_folder = base.target.clone();
         let checked_packages = Mutex::default();
         Ok(Self {
             toolchain,
             patched_runtime,
-            detects_races: race,
+            detects_races,
             target_folder,
             base,
             interrupt,
@@ -188,11 +188,11 @@ impl<'a> GoBuilder<'a> {
     }
 
     /// Returns a builder whose compiler errors do not quote any test whose ID matches a pattern in
-    /// `hidden`.
+    /// `hidden_tests`.
     #[doc(hidden)]
     #[must_use]
-    pub fn hiding(self, hidden: Vec<Regex>) -> Self {
-        Self { hidden_tests: hidden, ..self }
+    pub fn hiding(self, hidden_tests: Vec<Regex>) -> Self {
+        Self { hidden_tests, ..self }
     }
 
     /// Builds the test binary of `package` and the judge. If `package` consists of several labs,

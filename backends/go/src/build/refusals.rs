@@ -82,7 +82,7 @@ pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
     let refusal = |path: &PathBuf| {
         let is_vendored =
             path.to_str().is_some_and(|path| strip_vendor_prefix(lab, path).is_some());
-        let reason = if lab.assembly.files[path].is_from_course {
+        let why = if lab.assembly.files[path].is_from_course {
             "this assembly file differs from the course's version. Restore the course's original \
              file"
         } else if lab.has_course || !is_vendored {
@@ -90,7 +90,7 @@ pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
         } else {
             return None;
         };
-        Some(Refusal { file: lab.display_path(path), line: None, why: reason.to_owned() })
+        Some(Refusal { file: lab.display_path(path), line: None, why: why.to_owned() })
     };
     lab.assembly.submitted_paths.iter().filter_map(refusal).collect()
 }
@@ -107,8 +107,8 @@ fn check_files<'a>(
 ) -> Vec<Refusal> {
     let mut refusals = Vec::new();
     for (path, SourceFile { text, .. }) in files {
-        let mut refuse = |line: usize, reason: String| {
-            refusals.push(Refusal { file: lab.display_path(path), line: Some(line), why: reason });
+        let mut refuse = |line: usize, why: String| {
+            refusals.push(Refusal { file: lab.display_path(path), line: Some(line), why });
         };
         let file = GoFile::read(text);
         for Name { text: package, line, .. } in &file.imports {
@@ -145,9 +145,9 @@ fn check_files<'a>(
                 .split_whitespace()
                 .any(|pattern| may_embed_course_source(lab, path, pattern))
             {
-                let reason = "this `//go:embed` pattern may match the course's source files. List \
+                let why = "this `//go:embed` pattern may match the course's source files. List \
                               only your data files in the pattern";
-                refuse(number + 1, reason.to_owned());
+                refuse(number + 1, why.to_owned());
             }
         }
     }
@@ -174,9 +174,9 @@ pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
             && !import.is_some_and(|import_path| lab.go_mod.requires(import_path))
     };
     refusals.extend(lab.assembly.submitted_paths.iter().filter(is_added).map(|path| {
-        let reason =
+        let why =
             "this assembly file does not belong to any module that go.mod requires".to_owned();
-        Refusal { file: lab.display_path(path), line: None, why: reason }
+        Refusal { file: lab.display_path(path), line: None, why }
     }));
     let (first, others) = refusals.split_first()?;
     let more =

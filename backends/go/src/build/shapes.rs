@@ -118,7 +118,7 @@ fn parse_signature<'a>(tokens: &'a [Token<'a>]) -> Option<(Signature<'a>, &'a [T
     let (parameter_tokens, rest) = split_brackets(tokens, "(")?;
     let parameters = parse_parameters(parameter_tokens);
     if let Some((inside, rest)) = split_brackets(rest, "(") {
-        let results = self::parse_parameters(inside);
+        let results = parse_parameters(inside);
         return Some((Signature { parameters, results, bare_result: None }, rest));
     }
     let (mut depth, mut previous) = (0, "");

@@ -70,11 +70,8 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
         return not_found(format!("no submission in `{folder}`: there is no Go package `{names}`"));
     }
     let to_found = |package: GoPackage| {
-        let notes = ungraded_test_notes(&package, folder, course);
-        Found {
-            path: package.folder.clone(),
-            package: Ok(GoPackage { left_out: notes, ..package }),
-        }
+        let left_out = ungraded_test_notes(&package, folder, course);
+        Found { path: package.folder.clone(), package: Ok(GoPackage { left_out, ..package }) }
     };
     packages.into_iter().map(to_found).collect()
 }

@@ -76,14 +76,14 @@ fn record_events<D: Decode>(
     // Maps each process to the index and the invocation event of its pending operation.
     let mut pending = BTreeMap::<u64, (usize, Event)>::new();
     for (count, event) in (1..).zip(events) {
-        let (line, client) = (event.line, event.process);
+        let Event { line, process: client, .. } = event;
         let (position, unit_name) = match unit {
             Unit::Events => (count, "event"),
             _ => (line, "line"),
         };
-        let malformed = |reason: String| match unit {
-            Unit::Events => Malformed { line, why: format!("event {count}: {reason}") },
-            _ => Malformed { line, why: reason },
+        let malformed = |why: String| match unit {
+            Unit::Events => Malformed { line, why: format!("event {count}: {why}") },
+            _ => Malformed { line, why },
         };
         match (event.kind, pending.remove(&client)) {
             ("invoke", None) => {

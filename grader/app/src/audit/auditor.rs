@@ -81,10 +81,10 @@ impl EntryAuditor<'_> {
         let count = self.iteration_count(packaged.lab, self.plan.count);
         let is_settled =
             |report: &Report| Bug::judged(about.clone(), report, count).is_settled(count);
-        let enough: Option<StopCondition<'_>> =
+        let early_stop: Option<StopCondition<'_>> =
             if self.plan.exhaustive { None } else { Some(&is_settled) };
         let options = GradeOptions {
-            early_stop: enough,
+            early_stop,
             warnings_fail: packaged.description.warns,
             ..GradeOptions::default()
         };
@@ -158,11 +158,11 @@ impl EntryAuditor<'_> {
         )?;
         // Stop at the first warning, too. The reference solutions produce no warnings, so a warning
         // reveals the bug just as a failure does.
-        let (seed, ends_at_warnings) = (self.plan.seed, true);
+        let seed = self.plan.seed;
         let search = SearchConfig {
             max_time: Some(time),
             seed,
-            stop_on_warning: ends_at_warnings,
+            stop_on_warning: true,
             ..SearchConfig::for_lab(packaged.lab)
         };
         let shares = Shares::new(self.plan.jobs.total_shares());

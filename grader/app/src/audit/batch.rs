@@ -65,8 +65,9 @@ impl EntryAuditor<'_> {
         tests.environment.limits.set_suite_time_limit(settings.suite_time_limit);
         tests.environment.limits.check(self.catalogue)?;
         let (environment, catalogue) = (&self.environment, self.catalogue);
-        let (scheme, time) = (&Scheme::default(), self.entry_time_limit());
-        Proof { environment, catalogue, tests: &tests, scheme, time_limit: time }.check()
+        let scheme = &Scheme::default();
+        let time_limit = self.entry_time_limit();
+        Proof { environment, catalogue, tests: &tests, scheme, time_limit }.check()
     }
 
     /// Returns the wall-clock time limit for auditing one solution.

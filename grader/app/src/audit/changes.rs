@@ -96,7 +96,7 @@ pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
 /// an error message.
 fn find_snippet(text: &str, snippet: &str) -> Result<Range<usize>> {
     let (code, offsets) = strip_to_code(text);
-    let (snippet, _) = self::strip_to_code(snippet);
+    let (snippet, _) = strip_to_code(snippet);
     ensure!(
         !snippet.is_empty(),
         "`old` is empty or contains only comments. Set `old` to the code that the change should \

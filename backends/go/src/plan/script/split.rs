@@ -43,26 +43,29 @@ pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
     for (number, section) in sections.iter().enumerate().skip(1) {
         let line = statements[section.start].line;
         let included = required_statements(&findings, &sections[..=number], &mut budget, line)?;
-        let (mut out, mut offset) = (String::new(), 0);
+        let (mut test_text, mut offset) = (String::new(), 0);
         for &index in &included {
             let statement = &statements[index];
-            out.extend(text[offset..statement.byte_range.start].matches('\n'));
+            test_text.extend(text[offset..statement.byte_range.start].matches('\n'));
             offset = statement.byte_range.start;
             if index == section.start {
-                let _ = write!(out, "{MARKER_COMMAND} begin {} :; ", statement.line);
+                let _ = write!(test_text, "{MARKER_COMMAND} begin {} :; ", statement.line);
             }
             for (&mark_offset, (kind, line)) in analyzer.marks.range(statement.byte_range.clone()) {
-                let _ =
-                    write!(out, "{}{MARKER_COMMAND} {kind} {line} ", &text[offset..mark_offset]);
+                let _ = write!(
+                    test_text,
+                    "{}{MARKER_COMMAND} {kind} {line} ",
+                    &text[offset..mark_offset]
+                );
                 offset = mark_offset;
             }
-            out += &text[offset..statement.byte_range.end];
+            test_text += &text[offset..statement.byte_range.end];
             offset = statement.byte_range.end;
         }
         let test_findings = &findings[section.clone()];
         // End the script with `wait` or `:`, because the exit code of the test's last command must
         // not decide the verdict.
-        out += if test_findings.iter().any(|finding| finding.has_background_verdict) {
+        test_text += if test_findings.iter().any(|finding| finding.has_background_verdict) {
             "\nwait\n"
         } else {
             "\n:\n"
@@ -73,9 +76,9 @@ pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
             .flat_map(|finding| &finding.test_names)
             .filter(|name| seen.insert(*name));
         let wait_seconds = included.iter().map(|&index| findings[index].wait_seconds).sum();
-        let tree = serde_json::to_string(&parse(&out)?).expect("always JSON");
+        let tree = serde_json::to_string(&parse(&test_text)?).expect("always JSON");
         budget.spend(text.len() + tree.len(), line)?;
-        tests.push(Test { names: names.cloned().collect(), text: out, tree, wait_seconds });
+        tests.push(Test { names: names.cloned().collect(), text: test_text, tree, wait_seconds });
     }
     Ok((findings.into_iter().flat_map(|finding| finding.builds).collect(), tests))
 }
