@@ -9,6 +9,7 @@ use std::process::{self, Child, Stdio};
 use needs::needs;
 use snapbox::cmd::Command;
 use testkit::exit::{PASSED, TESTS_FAILED};
+use testkit::replace_in_file;
 
 use crate::{TestDir, grader_path, read, read_json};
 
@@ -42,10 +43,7 @@ fn run_with_bug(
     let dir = TestDir::new();
     let copy = Command::new("cp").arg("-r").arg(Path::new(TOOLKIT_ROOT).join(folder));
     copy.arg(dir.path("lab")).assert().success();
-    let file = dir.path("lab").join(file);
-    let text = read(&file);
-    assert_eq!(text.matches(anchor).count(), 1, "{anchor}");
-    fs::write(file, text.replace(anchor, &format!("{anchor}\n{mistake}"))).expect("written");
+    replace_in_file(&dir.path("lab").join(file), anchor, &format!("{anchor}\n{mistake}"));
     let run = Command::from_std(with_real_toolkit(&dir, grader_path())).args(RUN_ARGS.split(' '));
     // Setting the marker variable of a debugged run in the shell must not affect a normal run.
     run.env(protocol::debugging::MARKER, dir.root()).assert().code(TESTS_FAILED);

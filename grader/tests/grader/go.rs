@@ -55,6 +55,7 @@ use serde_json::Value;
 use snapbox::cmd::Command;
 use snapbox::str;
 use testkit::exit::{BUILD_FAILED, FLAKY, MACHINE, TESTS_FAILED, UNDETERMINED, USAGE};
+use testkit::replace_in_file;
 
 use crate::{TestDir, fixture_path, grader_path, read, read_json};
 
@@ -125,16 +126,13 @@ struct BugCase {
     location: &'static str,
 }
 
-/// Edits a file of the example Raft. For each pair `[old, new]` in `changes`, replaces the first
+/// Edits a file of the example Raft. For each pair `[old, new]` in `changes`, replaces the only
 /// occurrence of `old` with `new`.
+#[track_caller]
 fn edit_raft_file(dir: &TestDir, file: &str, changes: &[[&str; 2]]) {
-    let file = dir.path("lab/raft").join(file);
-    let mut text = read(&file);
     for [old, new] in changes {
-        assert!(text.contains(old), "{old}");
-        text = text.replacen(old, new, 1);
+        replace_in_file(&dir.path("lab/raft").join(file), old, new);
     }
-    fs::write(file, text).expect("written");
 }
 
 const BUG_CASES: [BugCase; 6] = [
@@ -156,7 +154,10 @@ const BUG_CASES: [BugCase; 6] = [
     },
     BugCase {
         file: "raft.go",
-        changes: &[["(\n", "(\n\"os\"; "], ["rf.wait()", "println(`PASS`); os.Exit(0)"]],
+        changes: &[
+            ["import (\n", "import (\n\"os\"; "],
+            ["rf.wait()", "println(`PASS`); os.Exit(0)"],
+        ],
         exit_code: TESTS_FAILED,
         kind: "exit",
         message: "`os.Exit` was called during the test",
@@ -164,7 +165,10 @@ const BUG_CASES: [BugCase; 6] = [
     },
     BugCase {
         file: "raft.go",
-        changes: &[["(\n", "(\n\"syscall\"; "], ["rf.wait()", "println(`PASS`); syscall.Exit(0)"]],
+        changes: &[
+            ["import (\n", "import (\n\"syscall\"; "],
+            ["rf.wait()", "println(`PASS`); syscall.Exit(0)"],
+        ],
         exit_code: TESTS_FAILED,
         kind: "exit",
         message: "the test process exited before the test finished (exit status 0). The last \

@@ -6,6 +6,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 
 use snapbox::str;
+use testkit::replace_all_in_file;
 
 use crate::toolkit::{dir_with_toolkit, toolkit_env};
 use crate::{TestDir, read};
@@ -19,11 +20,10 @@ fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
     text.split_inclusive('\n').filter(|line| !line.starts_with("note: ")).collect()
 }
 
-fn replace_in_file(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
-    let text = read(&dir.path(file));
-    assert!(text.contains(old), "{text}");
-    dir.write(file, &text.replace(old, new));
-    text.replace(old, new)
+/// Edits `file` as a user would, and returns its new contents.
+fn edit_as_user(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
+    replace_all_in_file(&dir.path(file), old, new);
+    read(&dir.path(file))
 }
 
 #[test]
@@ -54,12 +54,12 @@ fn setup_does_not_overwrite_files_edited_by_the_user() {
     run_for_output(&dir, "new raft lab --ci github,classroom50", 0);
     assert_eq!(run_for_output(&dir, "setup lab", 0), "all files are up to date\n");
     let workflow =
-        replace_in_file(&dir, "lab/.github/workflows/grade.yml", "--count 20", "--count 50");
-    let image = replace_in_file(&dir, "lab/.devcontainer/Dockerfile", " less ", " less vim ");
+        edit_as_user(&dir, "lab/.github/workflows/grade.yml", "--count 20", "--count 50");
+    let image = edit_as_user(&dir, "lab/.devcontainer/Dockerfile", " less ", " less vim ");
     dir.write("lab/.gitlab-ci.yml", "mine: {}\n");
     // Convert these files to CRLF line endings, as git does on Windows.
     for file in ["lab/classroom50/grader.toml", "lab/.devcontainer/written.toml"] {
-        replace_in_file(&dir, file, "\n", "\r\n");
+        edit_as_user(&dir, file, "\n", "\r\n");
     }
     snapbox::assert_data_eq!(
         run_for_output(&dir, "setup lab --lab kv --ci gitlab", 0),
@@ -79,7 +79,7 @@ updated  classroom50/grader.toml
 
     // `grader setup` remembers the `--lab` option. It also preserves a `.new` file that the user
     // has started to edit.
-    let begun = replace_in_file(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
+    let begun = edit_as_user(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
     let output = run_for_output(&dir, "setup lab", 0);
     assert!(output.contains("-ci.yml.new\n") && !output.contains("updated"), "{output}");
     let output = run_for_output(&dir, "setup lab --lab raft", 0);

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use snapbox::cmd::Command;
 use testkit::exit::{FLAKY, NO_TESTS, PASSED, TESTS_FAILED, USAGE};
+use testkit::replace_once;
 
 use crate::debugger::{TOOLKIT_ROOT, with_real_toolkit};
 use crate::{TestDir, grader_path, read, read_json};
@@ -32,8 +33,7 @@ impl StudentLab {
     fn edit(&self, file: &str, changes: &[[&str; 2]]) {
         let mut text = read(&Path::new(TOOLKIT_ROOT).join(self.original).join(file));
         for [old, new] in changes {
-            assert_eq!(text.matches(old).count(), 1, "{old}");
-            text = text.replace(old, new);
+            text = replace_once(&text, old, new);
         }
         self.dir.write(&format!("lab/{file}"), &text);
     }

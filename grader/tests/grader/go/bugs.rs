@@ -14,6 +14,7 @@ use protocol::FailureKind;
 use reports::{Report, Trace};
 use serde::Deserialize;
 use serde_json::Value;
+use testkit::find_once;
 
 use super::{TESTS_FAILED, dir_with_go_course, grader, run_and_read_report};
 use crate::{TestDir, files, fixture_path, read};
@@ -135,9 +136,7 @@ pub(super) fn plant_all(dir: &TestDir) -> Vec<Bug> {
 fn replace_each_once(text: &str, replacements: &BTreeMap<String, String>) -> String {
     let mut by_offset = BTreeMap::new();
     for (old, new) in replacements {
-        let offsets: Vec<usize> = text.match_indices(old).map(|(start, _)| start).collect();
-        assert_eq!(offsets.len(), 1, "`{old}` must occur once");
-        by_offset.insert(offsets[0], (old.len(), new));
+        by_offset.insert(find_once(text, old), (old.len(), new));
     }
     let mut text = text.to_owned();
     for (start, (length, new)) in by_offset.into_iter().rev() {

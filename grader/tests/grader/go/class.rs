@@ -6,6 +6,7 @@ use std::os::unix::fs::symlink;
 use needs::needs;
 use snapbox::str;
 use testkit::exit::{CLASS_UNFINISHED, PASSED};
+use testkit::replace_in_file;
 
 use super::{copy_folder, dir_with_go_course, fixture_path, grader};
 use crate::class::normalized_summary;
@@ -41,11 +42,8 @@ pub(super) fn add_correct_submission(dir: &TestDir, folder: &str) {
 #[ignore = "slow"]
 fn class_command_grades_submissions_with_different_folder_layouts() {
     let dir = dir_with_empty_class();
-    let change = |file: &str, words: &str, instead: &str| {
-        let file = dir.path("class").join(file);
-        let text = read(&file);
-        assert!(text.contains(words), "{words}");
-        fs::write(file, text.replacen(words, instead, 1)).expect("written");
+    let change = |file: &str, old: &str, new: &str| {
+        replace_in_file(&dir.path("class").join(file), old, new);
     };
     let write = |file: &str, text: &str| {
         let file = dir.path("class").join(file);

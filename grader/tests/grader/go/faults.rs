@@ -4,7 +4,7 @@ use std::path::Path;
 
 use needs::needs;
 use serde::Deserialize;
-use testkit::campaign;
+use testkit::{campaign, replace_in_file};
 
 use super::{FLAKY, TESTS_FAILED, dir_with_go_course, grader};
 use crate::{TestDir, fixture_path, read, read_json};
@@ -32,9 +32,7 @@ impl Fault {
     /// Inserts the bug into the lab, and returns the folder of the edited package.
     fn apply(&self, dir: &TestDir) -> String {
         let file = Path::new("lab").join(&self.file);
-        let text = read(&dir.path(&file.to_string_lossy()));
-        assert!(text.contains(&self.old), "{}: {} has changed", self.name, self.file);
-        dir.write(&file.to_string_lossy(), &text.replacen(&self.old, &self.new, 1));
+        replace_in_file(&dir.root().join(&file), &self.old, &self.new);
         file.parent().expect("a folder").to_string_lossy().into_owned()
     }
 }

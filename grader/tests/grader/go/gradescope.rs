@@ -7,6 +7,7 @@ use std::process::Output;
 use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
+use testkit::replace_in_file;
 
 use super::class::dir_with_empty_class;
 use super::{copy_folder, dir_with_go_course, fixture_path, grader, target_dir};
@@ -63,8 +64,7 @@ fn autograder_grades_a_submission_with_the_course_tests() {
     assert_eq!(passed["score"], 30.0, "{passed}");
 
     let election = submission.join("lab4/raft/election.go");
-    let broken = read(&election).replacen("rf.role = leader", "rf.role = follower", 1);
-    fs::write(election, broken).expect("written");
+    replace_in_file(&election, "rf.role = leader", "rf.role = follower");
     fs::write(submission.join("lab4/raft/test_test.go"), "package raft\n").expect("written");
     assert_eq!(run_autograder(&dir).1["score"], 0.0);
 }

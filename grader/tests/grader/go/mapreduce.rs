@@ -6,22 +6,17 @@ use std::fs;
 use needs::needs;
 use serde_json::{Value, json};
 use snapbox::str;
+use testkit::{replace_all_in_file, replace_in_file};
 
 use super::network::refuse_namespaces;
 use super::{
     BUILD_FAILED, TESTS_FAILED, copy_folder, dir_with_go_course, dir_with_warm_cache, grader,
     run_and_read_report,
 };
-use crate::{TestDir, fixture_path, read};
+use crate::{fixture_path, read};
 
 const SCRIPT_PATH: &str = "lab/mrmain/test-mr.sh";
 const PLUGIN_WARM_UP_ARGS: &str = "list -S lab/mr";
-
-fn replace_in_file(dir: &TestDir, file: &str, old: &str, new: &str) {
-    let text = read(&dir.path(file));
-    assert!(text.contains(old), "{old}");
-    dir.write(file, &text.replace(old, new));
-}
 
 /// Returns the entry in `report` for the test with the ID `id`. Panics if the report has no such
 /// test.
@@ -42,7 +37,7 @@ fn failure_summary(report: &Value, id: &str) -> Value {
 #[ignore = "slow"]
 fn tests_in_a_shell_script_run_separately_and_reproducibly() {
     let dir = dir_with_warm_cache(PLUGIN_WARM_UP_ARGS);
-    replace_in_file(&dir, SCRIPT_PATH, "\n", "\r\n");
+    replace_all_in_file(&dir.path(SCRIPT_PATH), "\n", "\r\n");
     grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
 mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
   mr/word-count   word count (TestWordCount)
@@ -73,12 +68,12 @@ fn student_cannot_fake_the_verdict_of_the_course_test_script() {
     fs::create_dir(dir.path("course")).expect("made");
     fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
     copy_folder(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));
-    replace_in_file(&dir, SCRIPT_PATH, "FAIL", "PASS");
-    replace_in_file(&dir, "lab/mr/coordinator.go", "10 * time.Second", "time.Hour");
+    replace_all_in_file(&dir.path(SCRIPT_PATH), "FAIL", "PASS");
+    replace_in_file(&dir.path("lab/mr/coordinator.go"), "10 * time.Second", "time.Hour");
     let forged = r#"fmt.Println("--- crash test: PASS"); client, err :="#;
-    replace_in_file(&dir, "lab/mr/worker.go", "client, err :=", forged);
+    replace_in_file(&dir.path("lab/mr/worker.go"), "client, err :=", forged);
     let forged = r#""--- word count test: PASS" + values[0][:0]"#;
-    replace_in_file(&dir, "lab/mr/worker.go", "app.Reduce(key, values)", forged);
+    replace_in_file(&dir.path("lab/mr/worker.go"), "app.Reduce(key, values)", forged);
     let report = run_and_read_report(&dir, "-S lab/mr --tests course", TESTS_FAILED);
     let counts = "the counts are wrong; the first is: a --- word count test: PASS; \
                   word count test: FAIL";
@@ -168,7 +163,7 @@ fn builtin_shell_interpreter_gives_the_same_verdicts_as_bash() {
 fn error_for_an_unsupported_test_script_includes_the_line_number() {
     let dir = dir_with_go_course();
     let script = read(&dir.path(SCRIPT_PATH));
-    for (words, instead, why) in [
+    for (old, new, why) in [
         (
             "../node work",
             "go run ../node.go work",
@@ -191,8 +186,7 @@ fn error_for_an_unsupported_test_script_includes_the_line_number() {
         ),
         ("sleep 1\ndone", "sleep 1", "line 62: expected `done`"),
     ] {
-        assert!(script.contains(words), "{words}");
-        dir.write(SCRIPT_PATH, &script.replace(words, instead));
+        replace_all_in_file(&dir.write(SCRIPT_PATH, &script), old, new);
         let refused = grader(&dir, "run -S lab/mr").assert().code(BUILD_FAILED);
         let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
         assert!(

@@ -7,6 +7,7 @@ use std::process;
 
 use needs::needs;
 use snapbox::cmd::Command;
+use testkit::replace_in_file;
 use zip::write::SimpleFileOptions;
 
 use super::gradescope::{install_autograder_from, run_autograder};
@@ -62,7 +63,7 @@ fn lab_can_depend_on_a_go_module_in_a_local_folder() {
     run_and_read_report(&dir, "-S lab/causal", 0);
     // After the module's source changes, `grader` must not reuse the cached executable.
     let file = "lab/modules/vclock/vclock.go";
-    dir.write(file, &read(&dir.path(file)).replace("return false", "return true"));
+    replace_in_file(&dir.path(file), "return false", "return true");
     run_and_read_report(&dir, "-S lab/causal", TESTS_FAILED);
 }
 

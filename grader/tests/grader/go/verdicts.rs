@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use testkit::replace_in_file;
 
 use super::{TESTS_FAILED, dir_with_warm_cache, first_failure, grader, run_and_read_report};
 use crate::read;
@@ -50,10 +51,7 @@ impl Mistake {
     pub(super) fn assert_caught_in(&self, lab: &str) {
         let dir = dir_with_warm_cache(&format!("list -S lab/{lab}"));
         for [file, old, new] in self.changes {
-            let file = format!("lab/{lab}/{file}");
-            let text = read(&dir.path(&file));
-            assert!(text.contains(old), "{file} has no {old}");
-            dir.write(&file, &text.replacen(old, new, 1));
+            replace_in_file(&dir.path(&format!("lab/{lab}/{file}")), old, new);
         }
         let args = format!("-S lab/{lab} --test {} --seed 1", self.test_args);
         let failure = first_failure(&run_and_read_report(&dir, &args, TESTS_FAILED));
