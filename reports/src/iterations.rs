@@ -92,27 +92,27 @@ impl IterationTimes {
             }
             None => open.unmeasured = true,
         }
-        let OpenIteration { micros: sum, ended, unmeasured } = *open;
+        let OpenIteration { micros, ended, unmeasured } = *open;
         if ended == self.runs_per_iteration {
             self.open.remove(&iteration);
             self.ended += 1;
             if unmeasured {
                 self.unmeasured += 1;
             } else {
-                self.durations.add(iteration, sum);
+                self.durations.add(iteration, micros);
             }
         }
         let limit = seconds_to_micros(self.shared_limit.limit_s);
-        if sum <= limit {
+        if micros <= limit {
             return None;
         }
         let is_new_overrun = before <= limit;
         self.overrun_count += u64::from(is_new_overrun);
-        self.record_overrun(iteration, sum);
+        self.record_overrun(iteration, micros);
         is_new_overrun.then(|| Overrun {
             name: self.shared_limit.name.clone(),
             iteration,
-            time_s: micros_to_seconds(sum),
+            time_s: micros_to_seconds(micros),
             limit_s: self.shared_limit.limit_s,
         })
     }

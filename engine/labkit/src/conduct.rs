@@ -127,7 +127,7 @@ impl Conduct {
                     .any(|thread| thread.name == client.name && thread.wait.is_some());
                 is_blocked || !client.has_started || world::elapsed() >= deadline
             };
-            if let Some(ClientThread { name, spawned_at: at, .. }) =
+            if let Some(ClientThread { name, spawned_at, .. }) =
                 clients.iter().find(is_still_working)
             {
                 let reason = format!(
@@ -135,7 +135,7 @@ impl Conduct {
                      for the thread with `threads::join`. If the thread does not have to finish, \
                      start it with `background` instead"
                 );
-                return Err(Failure::of_suite(&reason, Some(at.to_string())));
+                return Err(Failure::of_suite(&reason, Some(spawned_at.to_string())));
             }
             thread::sleep(POLL_INTERVAL);
         }

@@ -207,8 +207,8 @@ impl<'a> ColumnWriter<'a> {
 
     fn write_row(&mut self, row: &Row) -> io::Result<()> {
         self.states.advance_to(row.event_count);
-        let Row { at_ns, placement: place, style, text, .. } = row;
-        match place {
+        let Row { at_ns, placement, style, text, .. } = row;
+        match placement {
             Placement::Columns(lanes) if self.subject_width.is_some() => {
                 self.write_in_list(*at_ns, lanes, *style, text)
             }

@@ -19,9 +19,9 @@ pub struct Item {
 /// Returns the rows of `trace` that match `selection`, in chronological order. Quiet periods are
 /// omitted.
 pub fn items(trace: &Trace, selection: &Selection) -> Vec<Item> {
-    let to_item = |Row { at_ns, placement: place, text, .. }| {
-        let is_fault = place == Placement::TestAction;
-        let subject = match place {
+    let to_item = |Row { at_ns, placement, text, .. }| {
+        let is_fault = placement == Placement::TestAction;
+        let subject = match placement {
             Placement::Quiet => return None,
             Placement::Columns(actors) if !trace.actors.is_empty() => {
                 format!("{}:", trace.actors[actors[0]])

@@ -406,7 +406,7 @@ impl TraceBuilder {
     /// Links a delayed or duplicated request to the event at which the original request was sent.
     fn record_request_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let original_call = u32::try_from(line.data).ok()?;
-        let CallState { sent_ns, request_index: request, is_one_way, .. } =
+        let CallState { sent_ns, request_index, is_one_way, .. } =
             *self.calls.get(&original_call)?;
         let age_ns = line.ns.saturating_sub(sent_ns);
         let copy_arrival = if event == TraceEvent::Released {
@@ -420,7 +420,7 @@ impl TraceBuilder {
             line.object,
             CallState {
                 sent_ns,
-                request_index: request,
+                request_index,
                 answer_index: None,
                 copy_arrival: Some(copy_arrival),
                 is_one_way,

@@ -46,8 +46,8 @@ pub(super) fn entry_label(entry: &Entry<'_>) -> Label {
         DigestEntry::TestActions(driven, clients) => {
             spanning_label(TextStyle::Doubtful, describe_actions(driven, clients))
         }
-        DigestEntry::Quiet { duration_ns: ns, idle } => {
-            spanning_label(TextStyle::Dim, describe_pause(*ns, idle))
+        DigestEntry::Quiet { duration_ns, idle } => {
+            spanning_label(TextStyle::Dim, describe_pause(*duration_ns, idle))
         }
     }
 }

@@ -149,11 +149,20 @@ impl Nodes {
             peers: launch.peers.len(),
             saved: launch.storage.load().to_vec().into(),
         };
-        let Settings { seed, clock, policy, verbosity, forwards_logs: logs } = self.settings;
+        let Settings { seed, clock, policy, verbosity, forwards_logs } = self.settings;
         let number = self.started_count.fetch_add(1, Ordering::Relaxed);
         let seed = derive_seed(seed, number);
         let name = launch.name.to_string();
-        Start { version: VERSION, name, clock, seed, policy, verbosity, logs, object }
+        Start {
+            version: VERSION,
+            name,
+            clock,
+            seed,
+            policy,
+            verbosity,
+            logs: forwards_logs,
+            object,
+        }
     }
 }
 

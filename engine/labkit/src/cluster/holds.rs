@@ -262,9 +262,9 @@ impl Hold {
 
     fn end(&self, verb: &str, decision: Decision) {
         let ended_state = HoldState { has_ended: true, ..HoldState::default() };
-        let HoldState { held, has_ended: is_over, .. } =
+        let HoldState { held, has_ended, .. } =
             std::mem::replace(&mut *self.0.state.lock(), ended_state);
-        if !is_over {
+        if !has_ended {
             self.0.fault.trace_end(format_args!(
                 "{verb} {} ({} held)",
                 self.0.messages,

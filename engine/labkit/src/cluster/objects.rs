@@ -208,9 +208,9 @@ impl<C: Contract> Servers for Objects<C> {
             trace_text(life.server, hash, format_args!("{event:?}"));
             let checker =
                 cluster.lab().checkers.iter().rfind(|entry| entry.servers.contains(&life.server));
-            let Checker { check, registered_at: made_at, .. } =
+            let Checker { check, registered_at, .. } =
                 checker.expect("the first checker should cover all servers");
-            let result = cluster.ctx().conduct().check(made_at, || check(life.server, event));
+            let result = cluster.ctx().conduct().check(registered_at, || check(life.server, event));
             if let Err(failure) = result {
                 cluster.ctx().fail(failure);
             }

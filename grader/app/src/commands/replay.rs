@@ -1,11 +1,14 @@
 //! Implements `grader replay`, which repeats a single run with the same seed.
 
 mod code_origin;
+mod comparison;
 mod debug;
 mod env_switches;
 mod kept_files;
 mod log;
 mod log_filter;
+mod machine_setup;
+mod planning;
 mod recorded_failure;
 mod summary;
 mod views;
@@ -13,30 +16,30 @@ mod why;
 mod window;
 
 use protocol::mark::Mark;
-use protocol::{Clock, FailureKind, Request, SuiteInfo, SuiteKind, TestInfo};
+use protocol::{Clock, FailureKind, Request};
 use runner::{Allowance, Ending, Program, RunResult, run_once};
-use scenario::Scenario;
 
 use crate::build::{self, Harness, go};
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
-use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
+use crate::exit::{Result, Stop};
 use crate::files::current_folder;
 use crate::intake;
-use crate::lab::Labs;
 use crate::plan::BaseConfig;
 use crate::plan::environment::RunEnvironment;
 use crate::plan::isolation;
 use crate::plan::select::{Selection, mentions_unbuilt_lab};
 use crate::plan::submission::Source;
+use crate::session::PlannedTest;
 use crate::session::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
-use crate::session::{PlannedTest, metadata};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
-use crate::suggest::hint;
-use crate::terminal::{self, Screen};
+use crate::terminal;
 pub(super) use code_origin::remove_foreign_paths;
+use comparison::Comparison;
 use debug::Debugger;
+use machine_setup::prepare_machine;
+use planning::{create_request, find_test, plan_with_session_limits};
 use recorded_failure::RecordedFailure;
 use views::TraceViews;
 use why::CauseAnalysis;
@@ -79,22 +82,12 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         Some(observer) if !observer.wants(&request) => views.without_trace()?,
         _ => views,
     };
-    // The `--log` view contains the submission's output. It lacks the extra output of `--vlevel`,
-    // and may lack the output of a prebuilt harness (`--harness`). In those two cases, also print
-    // the output live.
-    let prints_more = run_environment.vlevel > 0 || matches!(source, Source::Harness(_));
-    let live_log = (prints_more && program.observer.is_none()) || !views.is_log_on_screen();
-    let allowance = Allowance { live_log: live_log && !args.why, ..planned.allowance };
+    let live_log = !args.why && has_live_log(&views, &program, &source, &run_environment);
+    let allowance = Allowance { live_log, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
-    let first_allowance =
-        Allowance { live_log: allowance.live_log && debugger.is_none(), ..allowance };
-    let mut result = run_once(&program, &request, &first_allowance, interrupt.cancel());
-    if result.ending == Ending::Cancelled {
-        return Err(interrupt.stop());
-    }
-    runner::explain_failure(&program, &request, &allowance, interrupt.cancel(), &mut result);
-    select_failure(&mut result, args.was, recorded.as_ref());
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
+    let mut result = run_and_explain(run, debugger.is_some(), &interrupt)?;
+    select_failure(&mut result, args.was, recorded.as_ref());
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
         // First show the result of the run without a debugger. The user then knows whether the run
@@ -129,38 +122,49 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     }
     kept_files::save_and_print(&result, &request, &base, screen)?;
     suggest_real_clock(&result);
-    if let Some(warning) = changed_by_debugger {
-        terminal::warn(&warning);
-        return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { exit_code(&result) });
-    }
-    let previous_mark = args.was.unwrap_or_default();
-    let skips_comparison = is_explained && previous_mark.is_same_run(line.mark) != Some(false);
-    let print_line = || screen.print(&format_comparison(previous_mark, &line, screen));
-    let print_comparison = || if skips_comparison { Ok(()) } else { print_line() };
-    let Some(recorded) = &recorded else {
-        return print_comparison().map(|()| exit_code(&result));
+    let comparison = Comparison {
+        result: &result,
+        line: &line,
+        recorded: recorded.as_ref(),
+        previous_mark: args.was.unwrap_or_default(),
+        debugger_warning: changed_by_debugger,
+        is_explained,
+        switches: &switches,
+        source: &source,
     };
-    let env_note = describe_added_switches(&switches);
-    let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(&source));
-    let (verdict, code) =
-        summary::compare_with_report(recorded, &result, planned.clock, change_reason);
-    if !is_explained || code != exit::PASSED {
-        screen.print(&format!("{verdict}\n"))?;
-    }
-    if result.passed() {
-        print_comparison()?;
-    }
-    if let Some(env_note) = env_note.filter(|_| code == exit::NOT_REPRODUCED) {
-        terminal::warn(&format!("{env_note}. This may be why the failure was not reproduced"));
-    }
-    Ok(code)
+    comparison.print(screen)
 }
 
-/// Returns a note about the environment variables that only this replay has, if there are any.
-fn describe_added_switches(switches: &[String]) -> Option<String> {
-    let names = switches.join(" ");
-    (!switches.is_empty())
-        .then(|| format!("the original run did not have `{names}` in its environment"))
+/// Returns whether the submission's output is printed while the run executes.
+fn has_live_log(
+    views: &TraceViews<'_>,
+    program: &Program,
+    source: &Source,
+    run_environment: &RunEnvironment,
+) -> bool {
+    // The `--log` view contains the submission's output. It lacks the extra output of `--vlevel`,
+    // and may lack the output of a prebuilt harness (`--harness`). In those two cases, also print
+    // the output live.
+    let prints_more = run_environment.vlevel > 0 || matches!(source, Source::Harness(_));
+    (prints_more && program.observer.is_none()) || !views.is_log_on_screen()
+}
+
+/// Executes `run`, and collects the explanation of its failure. If `is_debugged_next` is true, the
+/// submission's output is not printed, because the run in the debugger prints the same output.
+fn run_and_explain(
+    run: debug::RunSpec<'_>,
+    is_debugged_next: bool,
+    interrupt: &Interrupt,
+) -> Result<RunResult> {
+    let debug::RunSpec { program, request, allowance } = run;
+    let first_allowance =
+        Allowance { live_log: allowance.live_log && !is_debugged_next, ..*allowance };
+    let mut result = run_once(program, request, &first_allowance, interrupt.cancel());
+    if result.ending == Ending::Cancelled {
+        return Err(interrupt.stop());
+    }
+    runner::explain_failure(program, request, allowance, interrupt.cancel(), &mut result);
+    Ok(result)
 }
 
 /// Chooses which failure `result` reports, if the run had two failures. A Go test continues after a
@@ -240,22 +244,6 @@ fn build_harness(
         .map(Harness::checking_determinism)
 }
 
-/// Describes how the replayed run differs from the earlier run that `previous_mark` identifies. If
-/// one passing run does not prove a fix, adds a command that tries more seeds.
-fn format_comparison(previous_mark: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
-    let Some(comparison) = previous_mark.compare(line.mark, line.clock) else {
-        return String::new();
-    };
-    let lab = match line.target {
-        ReplayTarget::Scenario(Scenario { contract: Some(kind), .. }) => {
-            Labs::explorable().find(|lab| lab.contracts.contains(kind)).map(|lab| lab.name)
-        }
-        _ => None,
-    };
-    let search = comparison.runs.map(|runs| format!("  {}\n", line.search_command(runs, lab)));
-    screen.wrapped(&comparison.text) + &search.unwrap_or_default()
-}
-
 /// Returns a short `grader replay` command that selects the same failure from the session history.
 /// Returns `None` if the user specified a report, or a flag other than `--why`, `--for`, `--html`
 /// and `--failure`.
@@ -299,16 +287,6 @@ fn suggest_real_clock(result: &RunResult) {
     }
 }
 
-/// Returns the possible reasons why a replay with the same seed has a different trace hash.
-fn possible_change_reason(source: &Source) -> &'static str {
-    if source.has_contracts() {
-        "the submission or the toolkit has changed since the original run"
-    } else {
-        "the Go version, the toolkit or the submission has changed since the original run, or the \
-         run depends on the machine"
-    }
-}
-
 /// Returns the command line that repeats the planned run.
 fn replay_command<'a>(
     origin: &'a RunOrigin,
@@ -330,139 +308,5 @@ fn replay_command<'a>(
             .map(|isolation| planned.run_isolation(isolation, true)),
         limits: planned.limit_overrides,
         mark,
-    }
-}
-
-/// Disables address randomization for the run. Warns about each sandbox protection that this
-/// machine does not support.
-fn prepare_machine(harness: &Harness, clock: Clock) {
-    warn_of_missing_protections(harness, clock);
-    fix_addresses();
-}
-
-/// Disables address randomization, so that every run has the same memory addresses. Prints a
-/// warning if the machine does not allow this.
-fn fix_addresses() {
-    if let Err(reason) = runner::addresses::fix() {
-        terminal::warn(&format!(
-            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
-             addresses"
-        ));
-    }
-}
-
-/// Warns about the sandbox protections that are unavailable on this machine. There is no warning if
-/// the user has turned the sandbox off.
-fn warn_of_missing_protections(harness: &Harness, clock: Clock) {
-    let sandbox = metadata::harness_sandbox_info(harness, clock);
-    let missing: Vec<&str> = sandbox.missing().map(|missing| missing.name.as_str()).collect();
-    if harness.sandbox.mode() != confine::Mode::Off && !missing.is_empty() {
-        let missing = missing.join(", ");
-        terminal::warn(&format!(
-            "this run is only partly sandboxed. These protections are missing: {missing}. Run \
-             `grader doctor` to check the sandbox"
-        ));
-    }
-}
-
-/// Finds a test and its suite in `catalogue`. `name` is the test's ID or the name that the test has
-/// in its original course.
-fn find_test<'a>(
-    catalogue: &'a protocol::Catalogue,
-    name: &str,
-) -> Result<(&'a SuiteInfo, &'a TestInfo)> {
-    let tests = || {
-        let suites = catalogue.suites.iter();
-        suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
-    };
-    // Also accept an ID that differs only by the lab prefix. A Go test has the ID `3a/x` in its
-    // lab's folder, but `raft1-3a/x` in the folder of the whole course.
-    let is_prefixed_form =
-        |long: &str, short: &str| long.split_once('-').is_some_and(|(_, rest)| rest == short);
-    let prefix_matches = tests().filter(|(suite, test)| {
-        suite.needs.is_none()
-            && name.contains('/')
-            && (is_prefixed_form(&test.id, name) || is_prefixed_form(name, &test.id))
-    });
-    let unique_prefix_match =
-        <[_; 1]>::try_from(prefix_matches.collect::<Vec<_>>()).ok().map(|[entry]| entry);
-    let exact_match = tests().find(|(_, test)| test.id == name || test.course_name == name);
-    exact_match.or(unique_prefix_match).ok_or_else(|| {
-        let names = tests().flat_map(|(_, test)| [test.id.as_str(), test.course_name.as_str()]);
-        let hint = hint(name, names);
-        Stop::new(
-            NO_TESTS,
-            format!("there is no test `{name}`{hint}. Run `grader list` to see all tests"),
-        )
-    })
-}
-
-/// Like [`plan_test`], but raises the resource limits of a simulated Go test, as `grader run` does.
-fn plan_with_session_limits(
-    harness: &Harness,
-    args: &ReplayArgs,
-    environment: &RunEnvironment,
-    source: &Source,
-) -> Result<PlannedTest> {
-    let mut planned = plan_test(harness, args, environment)?;
-    if !source.has_contracts() && planned.clock == Clock::Sim {
-        planned.allow_go_attempts(&plan_test(harness, args, &environment.with_clock(Clock::Real))?);
-    }
-    Ok(planned)
-}
-
-/// Returns the `PlannedTest` for the scenario or test that `args` specifies, with the limits that
-/// apply to it.
-fn plan_test(
-    harness: &Harness,
-    args: &ReplayArgs,
-    run_environment: &RunEnvironment,
-) -> Result<PlannedTest> {
-    if let Some(scenario) = &args.scenario {
-        return Ok(PlannedTest::from_scenario(scenario, run_environment));
-    }
-    let (suite, test) = find_test(&harness.catalogue, args.test.as_deref().unwrap_or_default())?;
-    if suite.kind != SuiteKind::Runs {
-        let id = &test.id;
-        return Err(Stop::usage(format!(
-            "`grader replay` repeats a single run, but `{id}` is not a test with a single run. Use \
-             `grader run --suite {}` instead",
-            suite.id
-        )));
-    }
-    let single_test_suite =
-        SuiteInfo { tests: vec![test.clone()], implemented: true, ..suite.clone() };
-    Ok(PlannedTest::from_suites(
-        &[run_environment.limits.apply_to_suite(single_test_suite)],
-        run_environment,
-    )
-    .remove(0))
-}
-
-/// Creates the request that tells the harness to run the `planned` test.
-fn create_request(
-    planned: &PlannedTest,
-    args: &ReplayArgs,
-    run_environment: &RunEnvironment,
-) -> Result<Request> {
-    let nonce = runner::secret::nonce().map_err(|error| {
-        Stop::new(SETUP, format!("cannot generate a random token (nonce) for the run: {error}"))
-    })?;
-    Ok(Request {
-        clock: planned.clock,
-        policy: run_environment.policy,
-        vlevel: run_environment.vlevel,
-        scenario: args.scenario.as_ref().map(ToString::to_string),
-        limits: planned.limit_overrides,
-        ..Request::new(&planned.id, args.seed.map_or(0, |Seed(seed)| seed), nonce)
-    })
-}
-
-/// Returns the exit code for a replay that is not compared with a recorded failure.
-fn exit_code(result: &RunResult) -> u8 {
-    match result.failure() {
-        None => exit::PASSED,
-        Some(failure) if failure.kind.says_nothing() => exit::UNDETERMINED,
-        Some(_) => exit::TESTS_FAILED,
     }
 }

@@ -330,7 +330,7 @@ impl CargoOutput {
         match serde_json::from_str(line) {
             Ok(Message::Artifact {
                 package_id,
-                manifest_path: manifest,
+                manifest_path,
                 target,
                 profile,
                 features,
@@ -351,7 +351,7 @@ impl CargoOutput {
                     libraries.push(Artifact {
                         package,
                         version,
-                        manifest,
+                        manifest: manifest_path,
                         file,
                         features,
                         optimized,

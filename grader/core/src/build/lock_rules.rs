@@ -76,8 +76,9 @@ impl LockSearch {
     pub(super) fn run(&self, code: &IrModule) -> Locks {
         let mut found_locks =
             if self.has_weather { locks::find_by_function(code) } else { Locks::default() };
-        for LabRules { contract, entry_patterns: marks, kinds, .. } in &self.labs {
-            let lock = kinds.iter().find_map(|kind| locks::find_in_solution(code, *kind, marks));
+        for LabRules { contract, entry_patterns, kinds, .. } in &self.labs {
+            let lock =
+                kinds.iter().find_map(|kind| locks::find_in_solution(code, *kind, entry_patterns));
             found_locks.foreign.extend(lock.map(|lock| ((*contract).to_owned(), lock)));
         }
         found_locks

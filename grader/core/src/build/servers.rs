@@ -222,13 +222,13 @@ fn build(
     let uses_go = uses_go(text, &build_dir);
     let path = &search_path(if uses_go { go::commands(builder.go_toolchain)? } else { None });
     let resolved = |text| resolve_command_in(path, text, &build_dir, true, sandbox);
-    let ResolvedCommand { command, readable_paths: mut reads, .. } =
+    let ResolvedCommand { command, mut readable_paths, .. } =
         resolved(text).map_err(|error| invalid_command_error(servers, error))?;
     // Accept only a `go` with an absolute path, and never a path from the submission. This `go`
     // precompiles the Go standard library, which all submissions share.
     let go = uses_go.then(|| resolved("go").ok()).flatten();
     let go = go.filter(|go| go.command.program.is_absolute()).map(|go| {
-        reads.extend(go.readable_paths);
+        readable_paths.extend(go.readable_paths);
         go.command.program
     });
     let version_note = go.as_ref().and_then(|go| go::fit(&build_dir, go));
@@ -250,8 +250,14 @@ fn build(
     }
     let folders = [Some(&*temp), Some(&*cache), cache_dir];
     folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(create_folder_error)?;
-    let build =
-        BuildCommand { text, command: &command, reads: &reads, path, cache: &cache, temp: &temp };
+    let build = BuildCommand {
+        text,
+        command: &command,
+        reads: &readable_paths,
+        path,
+        cache: &cache,
+        temp: &temp,
+    };
     build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(version_note.as_slice()))
 }
 

@@ -121,9 +121,10 @@ mod tests {
 
     fn split_command_line(line: &str) -> [String; 3] {
         let words = format!("grader {line}");
-        let CommandLineParts { global, command, output_options: outputs, .. } =
+        let CommandLineParts { global, command, output_options, .. } =
             CommandLineParts::parse(words.split(' ')).expect("a command");
-        [global, command, outputs].map(|words| words.join(OsStr::new(" ")).into_string().unwrap())
+        [global, command, output_options]
+            .map(|words| words.join(OsStr::new(" ")).into_string().unwrap())
     }
 
     #[test]

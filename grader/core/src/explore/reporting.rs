@@ -90,9 +90,17 @@ pub fn build_report(
 
 /// Builds the report entry for a violation that has not been shrunk yet.
 pub(super) fn violation_report(origin: &RunOrigin, found: findings::Violation) -> Violation {
-    let findings::Violation { first_run: run, run_count: runs, first_failure } = found;
+    let findings::Violation { first_run, run_count, first_failure } = found;
     let found = failed_run_report(origin, &first_failure);
-    Violation { runs, run, reproduced: None, found, shrunk: None, tries: 0, shrink_s: 0.0 }
+    Violation {
+        runs: run_count,
+        run: first_run,
+        reproduced: None,
+        found,
+        shrunk: None,
+        tries: 0,
+        shrink_s: 0.0,
+    }
 }
 
 /// Adds the result of shrinking to the report of a violation.

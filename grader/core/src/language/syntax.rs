@@ -159,18 +159,18 @@ impl Syntax {
     /// Returns the lines of `text`, without blank lines and without comments that start a line. A
     /// comment delimiter later in a line is kept, because it may be inside a string.
     pub fn without_comments<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
-        let CommentSyntax { line: mark, block_start: open, block_end: close } = self.comments;
+        let CommentSyntax { line: line_start, block_start, block_end } = self.comments;
         let mut rest = text;
         std::iter::from_fn(move || {
             while !rest.is_empty() {
-                let block = rest.trim_start().strip_prefix(open);
-                if let Some((_, after)) = block.and_then(|block| block.split_once(close)) {
+                let block = rest.trim_start().strip_prefix(block_start);
+                if let Some((_, after)) = block.and_then(|block| block.split_once(block_end)) {
                     rest = after;
                     continue;
                 }
                 let line;
                 (line, rest) = rest.split_once(['\n', '\r']).unwrap_or((rest, ""));
-                if !line.trim().is_empty() && !line.trim_start().starts_with(mark) {
+                if !line.trim().is_empty() && !line.trim_start().starts_with(line_start) {
                     return Some(line.trim_end());
                 }
             }

@@ -223,7 +223,8 @@ mod tests {
             let tables =
                 [settings.limits, settings.suites["s"].run_limits, settings.tests["t"].run_limits];
             for (table, value) in tables.into_iter().zip(["1", "2", "3"]) {
-                assert_eq!(Vec::from_iter(table.named_values()), [(*name, value.to_owned())]);
+                let values: Vec<_> = table.named_values().collect();
+                assert_eq!(values, [(*name, value.to_owned())]);
             }
         }
     }

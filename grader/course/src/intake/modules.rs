@@ -111,10 +111,10 @@ pub(super) fn combine_with_starter(
     let mut tree = ModuleTree { starter: &starter, unplaced: student_files.clone(), package };
     let student_text = tree.take_best_match(|file| file.ends_with("lib.rs"), &library);
     tree.add_module(library, student_text);
-    let ModuleTree { unplaced: left, package, .. } = tree;
-    let used = student_files.keys().filter(|file| !left.contains_key(*file));
+    let ModuleTree { unplaced, package, .. } = tree;
+    let used = student_files.keys().filter(|file| !unplaced.contains_key(*file));
     let used = list_paths(used)?;
-    let unused = list_paths(left.keys()).map(|files| {
+    let unused = list_paths(unplaced.keys()).map(|files| {
         format!("; these files were not used, because they are not modules of the crate: {files}")
     });
     let note = format!(

@@ -64,7 +64,7 @@ impl ResultCache {
         controls: &[Control],
     ) -> Result<Self> {
         let environment = proof.environment;
-        let TestPlan { explore, environment: world, .. } = proof.tests;
+        let TestPlan { explore, environment: run_environment, .. } = proof.tests;
         let control = |control: &Control| {
             let digest = build::digest(Ok(&control.source));
             json!([control.role.name(), control.folder.to_string_lossy(), digest])
@@ -74,10 +74,10 @@ impl ResultCache {
             "tests": environment.builder.folder().map(Path::to_string_lossy),
             "build": environment.builder.terms()?,
             "controls": controls.iter().map(control).collect::<Vec<_>>(),
-            "clock": world.clock,
-            "policy": world.policy,
-            "isolation": world.isolation,
-            "limits": world.limits.to_string(),
+            "clock": run_environment.clock,
+            "policy": run_environment.policy,
+            "isolation": run_environment.isolation,
+            "limits": run_environment.limits.to_string(),
         }));
         let conditions = hash(json!({
             "suites": suites,

@@ -199,16 +199,16 @@ pub fn service_files(
 
 /// Returns the files of the folder `ci`, which the GitHub and GitLab workflows share.
 pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
-    let Installer { project, settings, hidden_tests: hidden, .. } = installer;
+    let Installer { project, settings, hidden_tests, .. } = installer;
     let mut files = install_files(installer, INSTALL_SCRIPT_PATH).to_vec();
     files.push(export_ignore(ARCHIVE_PATH));
     if needs_course_copy(installer) {
-        hidden.check_workflow(project)?;
+        hidden_tests.check_workflow(project)?;
         let suites = workflow_suites(installer);
         let course = course::workflow_files(
             &default_settings(project, settings)?,
             settings,
-            hidden,
+            hidden_tests,
             &suites,
         )?;
         files.extend(prefix_paths("ci/course", &course));

@@ -215,22 +215,21 @@ impl ShardedCommand {
     /// Returns the variables for the templates. `program` is the path of the grader, quoted for a
     /// shell. `escape` is applied to all text that comes from the user's command line.
     fn template_values(&self, program: &str, escape: impl Fn(&str) -> String) -> Value {
-        let CommandLineParts { global, command, output_options: outputs, output_paths: results } =
-            &self.command_line;
-        let ShardOutputs { option, suffix, merges_itself: joins, .. } = self.shard_outputs();
+        let CommandLineParts { global, command, output_options, output_paths } = &self.command_line;
+        let ShardOutputs { option, suffix, merges_itself, .. } = self.shard_outputs();
         let line = |words: &[OsString]| escape(&replay::line(words));
         let file = |file: &OsString| escape(&harmless::line(&file.to_string_lossy()));
-        let files: Vec<String> = results.iter().map(file).collect();
+        let files: Vec<String> = output_paths.iter().map(file).collect();
         context! {
             grader => [program, &line(global)].join(" ").trim_end(),
             command => line(command),
-            outputs => line(outputs),
+            outputs => line(output_options),
             // Format the list as JSON, which is also valid YAML.
             paths => to_json(&files),
             files,
             option,
             suffix,
-            joins,
+            joins => merges_itself,
             shards => self.shards,
             minutes => self.shard_time_limit.as_secs().div_ceil(60),
             rust_version => crate::build::packaged::rust_version_to_install(),

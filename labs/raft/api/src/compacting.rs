@@ -94,15 +94,15 @@ impl Digest {
 
     /// Encodes the state as a snapshot. The data is a string, so that it can be embedded in JSON.
     pub fn snapshot(self) -> Snapshot {
-        let Self { index, hash, min_size: size } = self;
+        let Self { index, hash, min_size } = self;
         let mut data = format!("{index}:{hash:x}");
-        if size > 0 {
-            let length = (size + hash % size.div_ceil(4)) as usize;
+        if min_size > 0 {
+            let length = (min_size + hash % min_size.div_ceil(4)) as usize;
             // Pad with numbered blocks, so that a snapshot chunk at the wrong offset can be
             // detected.
             let mut block = 0_u64;
             while block == 0 || data.len() < length {
-                data.extend([format!(":{size}:{block}"), format!(":{hash:x}").repeat(15)]);
+                data.extend([format!(":{min_size}:{block}"), format!(":{hash:x}").repeat(15)]);
                 block += 1;
             }
         }

@@ -123,19 +123,21 @@ fn conflict_violation<C: Display>(
     server: ServerId,
     command: &C,
 ) -> Violation {
-    let AppliedEntry { command: earlier, first_server: first } = entry;
-    let message = if *first == server {
+    let AppliedEntry { command: earlier, first_server } = entry;
+    let message = if *first_server == server {
         format!(
             "server {server} applied command {command} at index {index}. Before its last restart, \
              the server had applied a different command ({earlier}) at that index"
         )
     } else {
         format!(
-            "servers {first} and {server} applied different commands at index {index}: server \
-             {first} applied {earlier}, but server {server} applied {command}"
+            "servers {first_server} and {server} applied different commands at index {index}: \
+             server {first_server} applied {earlier}, but server {server} applied {command}"
         )
     };
-    Violation::new(Property::StateMachineSafety, message).servers([*first, server]).index(index)
+    Violation::new(Property::StateMachineSafety, message)
+        .servers([*first_server, server])
+        .index(index)
 }
 
 #[cfg(test)]

@@ -169,15 +169,15 @@ impl Leader {
     /// Returns one event for each server that has this leader's log up to `index`. The event
     /// records when that log was acknowledged or observed. `term` is the leader's term.
     fn holder_events(&self, term: Term, index: LogIndex) -> Vec<Event> {
-        let to_event = |(server, ObservedLog { end: last, observed_at: at, proof })| {
+        let to_event = |(server, ObservedLog { end, observed_at, proof })| {
             let kind = match self.server {
-                leader if leader == server => EventKind::LeaderHasEntry { term, last },
+                leader if leader == server => EventKind::LeaderHasEntry { term, last: end },
                 leader if proof == StorageProof::Received => {
-                    EventKind::ReceivesEntries { term, leader, last }
+                    EventKind::ReceivesEntries { term, leader, last: end }
                 }
-                leader => EventKind::Acknowledges { term, leader, last },
+                leader => EventKind::Acknowledges { term, leader, last: end },
             };
-            Event { time: at, server, kind }
+            Event { time: observed_at, server, kind }
         };
         let logs = self.held_logs().into_iter().enumerate();
         logs.filter(|(_, log)| log.end.index >= index).map(to_event).collect()

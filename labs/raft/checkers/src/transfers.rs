@@ -197,53 +197,55 @@ impl Checkers {
         {
             return Some(reason);
         }
-        let (&term, leader) = self.leaders.last_key_value()?;
+        let (&term, _) = self.leaders.last_key_value()?;
         let is_stuck = |transfer: &SnapshotTransfer| {
             transfer.attempts.max(transfer.refusals) >= STUCK_ATTEMPTS
         };
         let mut transfers = servers.iter().filter_map(|server| self.servers[*server].transfer);
         let transfer =
             transfers.find(|transfer| transfer.install.term == term && is_stuck(transfer))?;
-        let SnapshotTransfer {
-            to,
-            install,
-            attempts,
-            refusals,
-            refused_prev_index: prev_index,
-            ..
-        } = transfer;
+        Some(self.explain_stuck_transfer(&transfer)?.prefixed(format!("{transfer}. ")))
+    }
+
+    /// Explains why a follower makes no progress after the latest leader's `transfer`. Returns
+    /// `None` if the snapshot is not the cause.
+    fn explain_stuck_transfer(&self, transfer: &SnapshotTransfer) -> Option<Explanation> {
+        let SnapshotTransfer { to, install, attempts, refusals, refused_prev_index, .. } =
+            *transfer;
+        let (_, leader) = self.leaders.last_key_value()?;
         // `acked_logs` alone is no proof, because it also counts entries that have only arrived.
         let stored_index = leader.sent_to[to].stored_index.max(install.last.index);
-        let was_acknowledged = prev_index <= leader.acked_logs[to].end.index.min(stored_index);
+        let was_acknowledged =
+            refused_prev_index <= leader.acked_logs[to].end.index.min(stored_index);
         let has_lost_snapshot = refusals >= STUCK_ATTEMPTS
             && was_acknowledged
-            && prev_index >= install.last.index
-            && self.has_restarted_after(&transfer);
-        let problem = if has_lost_snapshot {
+            && refused_prev_index >= install.last.index
+            && self.has_restarted_after(transfer);
+        let explanation = if has_lost_snapshot {
             Explanation::new(
                 format!(
                     "Server {to} acknowledged the snapshot and restarted. Since then, it rejects \
-                     the entries after index {prev_index}"
+                     the entries after index {refused_prev_index}"
                 ),
                 Hint::at([Part::Saving, Part::InstallingSnapshots])
                     .advise("The handler must persist the snapshot before it replies (Figure 13)"),
             )
-        } else if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
+        } else if refusals >= STUCK_ATTEMPTS && refused_prev_index > install.last.index {
             if was_acknowledged {
                 Explanation::new(
                     format!(
-                        "Server {to} then lost the entry at index {prev_index}, which it had \
-                     acknowledged. If a follower's log contains the snapshot's last entry, the \
-                     follower must keep the later entries (Figure 13, rule 6)"
+                        "Server {to} then lost the entry at index {refused_prev_index}, which it \
+                         had acknowledged. If a follower's log contains the snapshot's last entry, \
+                         the follower must keep the later entries (Figure 13, rule 6)"
                     ),
                     Part::InstallingSnapshots,
                 )
             } else {
                 Explanation::new(
                     format!(
-                        "Server {} then sent the entries after index {prev_index}, although the \
-                     snapshot ends before that index. Server {to} rejected {refusals} \
-                     AppendEntries requests (§7)",
+                        "Server {} then sent the entries after index {refused_prev_index}, \
+                         although the snapshot ends before that index. Server {to} rejected \
+                         {refusals} AppendEntries requests (§7)",
                         install.leader
                     ),
                     Part::SendingSnapshots,
@@ -257,11 +259,12 @@ impl Checkers {
                 ),
                 Hint::at([Part::InstallingSnapshots, Part::SendingSnapshots]),
             )
-        } else if refusals >= STUCK_ATTEMPTS && prev_index < self.servers[to].snapshot_index {
+        } else if refusals >= STUCK_ATTEMPTS && refused_prev_index < self.servers[to].snapshot_index
+        {
             // This is not a snapshot bug, because the server correctly ignores a snapshot that is
             // older than its own snapshot.
             return None;
-        } else if refusals >= STUCK_ATTEMPTS && prev_index == install.last.index {
+        } else if refusals >= STUCK_ATTEMPTS && refused_prev_index == install.last.index {
             Explanation::new(
                 format!(
                     "Server {to} replied, but still rejects the \
@@ -280,6 +283,6 @@ impl Checkers {
         } else {
             return None;
         };
-        Some(problem.prefixed(format!("{transfer}. ")))
+        Some(explanation)
     }
 }

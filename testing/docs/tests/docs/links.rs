@@ -114,3 +114,15 @@ fn heading_anchors_are_lowercase_without_punctuation() {
     assert_eq!(anchors, ["the-key-fail-fast-when", "twice", "twice-1"]);
     assert_eq!(page.links, ["b.md#c"]);
 }
+
+#[test]
+fn paths_in_the_architecture_table_of_features_exist() {
+    let page = fs::read_to_string(repository_root().join("ARCHITECTURE.md")).expect("a page");
+    let (_, section) = page.split_once("### Where to find a feature").expect("the section");
+    let (table, _) = section.split_once("\n#").expect("the next section");
+    let code_spans = table.split('`').skip(1).step_by(2);
+    let paths: Vec<&str> = code_spans.filter(|code| code.contains('/')).collect();
+    let missing: Vec<_> =
+        paths.iter().filter(|path| !repository_root().join(path).exists()).collect();
+    assert!(!paths.is_empty() && missing.is_empty(), "{missing:?}");
+}

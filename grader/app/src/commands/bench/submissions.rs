@@ -24,7 +24,9 @@ use crate::process::{self, End};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
-/// A text replacement in a source file: the file's path, the old text and the new text.
+/// A text replacement in a source file: the file's path, the old text and the new text. The
+/// benchmark cannot use the bugs of `grader audit`, because those change whenever the corpus grows,
+/// and the times of two versions must stay comparable.
 type SourceEdit = (&'static str, &'static str, &'static str);
 
 const VOTE_DECISION_LINE: &str = "let vote_granted = !self.killed && self.try_grant_vote(args);";

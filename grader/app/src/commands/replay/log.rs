@@ -77,8 +77,7 @@ impl<'a> LogView<'a> {
         let lines = text.lines().count();
         let has_times = self.args.from.is_some() || self.args.to.is_some();
         let may_cut = lines > line_limit(trace) && !has_times && !self.args.all;
-        let ExcerptCandidates { windows, description: place } =
-            ExcerptCandidates::from_trace(trace);
+        let ExcerptCandidates { windows, description } = ExcerptCandidates::from_trace(trace);
         let excerpt =
             may_cut.then(|| render_excerpt(trace, &selection, &windows, options)).flatten();
         let Some((window, part)) = excerpt else {
@@ -86,8 +85,8 @@ impl<'a> LogView<'a> {
         };
         let (from, to) = (seconds(window.from_ns), seconds(window.to_ns));
         let note = format!(
-            "showing only the log from {from:.3} s to {to:.3} s, {place}. Add `--from 0` to see \
-             all {} lines",
+            "showing only the log from {from:.3} s to {to:.3} s, {description}. Add `--from 0` \
+             to see all {} lines",
             count(lines as u64)
         );
         Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))

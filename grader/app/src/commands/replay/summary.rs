@@ -149,9 +149,9 @@ pub(super) fn compare_with_report(
     clock: Clock,
     change_reason: &str,
 ) -> (String, u8) {
-    let RecordedFailure { report_name: name, failure: expected, is_from_this_version } = recorded;
+    let RecordedFailure { report_name, failure: expected, is_from_this_version } = recorded;
     let reported = format!(
-        "The report ({name}) contains this failure: {}: {}",
+        "The report ({report_name}) contains this failure: {}: {}",
         expected.title(),
         expected.message
     );

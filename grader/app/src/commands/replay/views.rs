@@ -153,19 +153,18 @@ impl<'a> TraceViews<'a> {
         replay: &str,
         search: impl FnOnce(&Trace) -> Result<Option<Risk>>,
     ) -> Result<()> {
-        let Self { trace: Some(trace), log, html_writer: page, searches_cause: is_searched } = self
-        else {
+        let Self { trace: Some(trace), log, html_writer, searches_cause } = self else {
             return Ok(());
         };
-        if log.is_none() && page.is_none() && !is_searched {
+        if log.is_none() && html_writer.is_none() && !searches_cause {
             return Ok(());
         }
         let trace = trace.read(result).map_err(|error| Stop::new(SETUP, error.to_string()))?;
         if let Some(log) = log {
             log.show(&trace)?;
         }
-        let risk = if is_searched { search(&trace)? } else { None };
-        let Some(writer) = page else { return Ok(()) };
+        let risk = if searches_cause { search(&trace)? } else { None };
+        let Some(writer) = html_writer else { return Ok(()) };
         exit::unless_closed(
             writer.write(render_html_page(title, result, replay, &trace, risk).as_bytes()),
         )?;

@@ -92,12 +92,11 @@ mod tests {
                 for platform in ALL {
                     (platform.check_names)(&mut items, &ListHints::default());
                 }
-                let ParsedName {
-                    platform, owner, user_id: user, is_late, file_id, original, ..
-                } = items[0].parsed.clone().expect("kept");
+                let ParsedName { platform, owner, user_id, is_late, file_id, original, .. } =
+                    items[0].parsed.clone().expect("kept");
                 let (is_late, rank) = (is_late == Some(true), file_id.unwrap_or(0));
                 let owner = owner.unwrap_or_default();
-                format!("{platform} {owner} {user} {is_late} {rank} {original}")
+                format!("{platform} {owner} {user_id} {is_late} {rank} {original}")
             });
             assert_eq!(actual.unwrap_or_default(), expected);
         }

@@ -21,9 +21,9 @@ fn correct_raft_passes_every_test_without_a_warning() {
         }
         for test in suite.tests {
             for (seed, make) in [submission, closed, closed].into_iter().enumerate() {
-                let RunOutcome { failure: failed, warnings, .. } =
+                let RunOutcome { failure, warnings, .. } =
                     run(make(RIGHT), (suite, test), seed as u64);
-                assert_eq!(failed, None, "{} with seed {seed}", test.course_name);
+                assert_eq!(failure, None, "{} with seed {seed}", test.course_name);
                 assert_eq!(warnings, [""; 0], "{} with seed {seed}", test.course_name);
             }
         }
@@ -73,10 +73,10 @@ fn each_test_in_the_p2unit_suite_catches_at_least_one_bug() {
             .iter()
             .map(|test| (test.id, run(submission(bug), (&p2unit::SUITE, test), 1)));
         let failed: Vec<_> = tests.filter(|(_, run)| run.failure.is_some()).collect();
-        if let Some((_, RunOutcome { failure: Some((_, message)), description: account, .. })) =
+        if let Some((_, RunOutcome { failure: Some((_, message)), description, .. })) =
             failed.first()
         {
-            let _ = writeln!(report, "{bug}: {message}\n    {}", account.join("\n    "));
+            let _ = writeln!(report, "{bug}: {message}\n    {}", description.join("\n    "));
         }
         for (id, _) in failed {
             let _ = writeln!(report, "  {id}");
@@ -91,10 +91,10 @@ fn each_test_in_the_p2unit_suite_catches_at_least_one_bug() {
 #[test]
 fn follower_that_copies_leader_commit_with_an_empty_log_gets_a_warning() {
     let test = find_test("p2unit/append-entries-empty-log");
-    let RunOutcome { failure: failed, warnings, .. } =
+    let RunOutcome { failure, warnings, .. } =
         run(submission("takes-over-the-leaders-commit-index"), test, 1);
     assert_eq!(
-        (failed, &warnings[..]),
+        (failure, &warnings[..]),
         (
             None,
             &["a follower with an empty log copied the leader's commit index (10) from a \

@@ -176,9 +176,9 @@ const VIOLATED_REQUIREMENTS: &[(&str, &str, Requirement, &str)] = &[
 #[test]
 fn follower_that_rejects_the_leader_is_not_blamed_for_lost_entries() {
     for test in ["raft-plus/restarts-right-after", "raft-plus/restarts-in-elections"] {
-        let RunOutcome { failure: failed, warnings, .. } =
+        let RunOutcome { failure, warnings, .. } =
             run(closed("follows-only-whom-it-voted-for"), find_test(test), 1);
-        assert_eq!(failed, None);
+        assert_eq!(failure, None);
         let expected = "(leaders are followed): server ";
         assert!(matches!(&warnings[..], [warning] if warning.contains(expected)), "{warnings:?}");
     }
@@ -188,10 +188,9 @@ fn follower_that_rejects_the_leader_is_not_blamed_for_lost_entries() {
 fn failure_reports_which_course_requirement_was_violated() {
     for &(bug, test, (kind, demand), part) in VIOLATED_REQUIREMENTS {
         for seed in SEEDS {
-            let RunOutcome { failure: failed, property, .. } =
-                run(closed(bug), find_test(test), seed);
+            let RunOutcome { failure, property, .. } = run(closed(bug), find_test(test), seed);
             let (found, message) =
-                failed.unwrap_or_else(|| panic!("{bug} passes {test}, seed {seed}"));
+                failure.unwrap_or_else(|| panic!("{bug} passes {test}, seed {seed}"));
             assert!(message.contains(part), "{bug}, seed {seed}: {part:?} is not in {message:?}");
             assert_eq!(
                 (found, property.as_deref()),
@@ -274,9 +273,8 @@ const EXPECTED_WARNINGS: &[(&str, &str, &str)] = &[
 fn slow_or_wasteful_raft_passes_with_a_warning() {
     for &(bug, test, part) in EXPECTED_WARNINGS {
         for seed in SEEDS {
-            let RunOutcome { failure: failed, warnings, .. } =
-                run(closed(bug), find_test(test), seed);
-            assert_eq!(failed, None, "{bug}, seed {seed}");
+            let RunOutcome { failure, warnings, .. } = run(closed(bug), find_test(test), seed);
+            assert_eq!(failure, None, "{bug}, seed {seed}");
             assert!(!warnings.is_empty(), "{bug}, seed {seed}");
             let others: Vec<_> =
                 warnings.iter().filter(|warning| !warning.contains(part)).collect();
@@ -290,8 +288,7 @@ fn slow_or_wasteful_raft_passes_with_a_warning() {
 fn election_test_allows_a_disconnected_leader_to_step_down() {
     for seed in SEEDS {
         let test = find_test("part1/election-with-failure");
-        let RunOutcome { failure: failed, warnings, .. } =
-            run(closed("steps-down-when-alone"), test, seed);
-        assert_eq!((failed, &warnings[..]), (None, &[][..]), "seed {seed}");
+        let RunOutcome { failure, warnings, .. } = run(closed("steps-down-when-alone"), test, seed);
+        assert_eq!((failure, &warnings[..]), (None, &[][..]), "seed {seed}");
     }
 }

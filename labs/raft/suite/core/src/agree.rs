@@ -315,8 +315,7 @@ impl Attempts {
     /// when the first attempt began.
     fn describe(&self, cluster: &Cluster, since: Duration) -> String {
         let connected = cluster.connected();
-        let Some(Attempt { server, started: Started { index, term }, committed: seen }) =
-            &self.last
+        let Some(Attempt { server, started: Started { index, term }, committed }) = &self.last
         else {
             // Use the checkers' data instead of querying the servers again, because a server that
             // hangs would delay the verdict.
@@ -341,8 +340,8 @@ impl Attempts {
             1 => format!("Server {server} accepted the command"),
             n => format!("The command was accepted {n} times, most recently by server {server}"),
         };
-        let reason = cluster.unapplied_reason(*index, seen, since);
-        let description = seen.describe(&connected);
+        let reason = cluster.unapplied_reason(*index, committed, since);
+        let description = committed.describe(&connected);
         format!("{accepted} at index {index} in term {term}. So far, {description}{reason}")
     }
 }
