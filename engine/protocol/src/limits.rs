@@ -1,8 +1,11 @@
 //! Defines the limits of one run, such as the RPC limit.
 //!
-//! The table below is the only list of these limits. The flags, environment variables, settings,
-//! replay commands, JSON schemas and tables in the manual are derived from the table. See "Adding a
-//! limit" in CONTRIBUTING.md.
+//! The flags, environment variables, settings, replay commands, JSON schemas and tables in the
+//! manual are derived from the table below. See "Adding a limit" in CONTRIBUTING.md.
+//!
+//! The Go judge (`backends/go/judge`) also checks the limits on time, RPCs and bytes itself. It
+//! repeats some failed runs, and must therefore know whether a run has failed before it reports the
+//! run. A new limit needs no such code, because `runner` checks every passed run against the table.
 
 mod definition;
 
@@ -78,7 +81,8 @@ define_limits! {
 impl Limits {
     /// Returns a failure for the first limit that the given measurements exceed, or `None` if they
     /// are within all limits. The message gives the limit and the measured value. `time_s` is in
-    /// seconds on the run's clock (simulated or real).
+    /// seconds on the run's clock (simulated or real). A run that is still in progress has only
+    /// these measurements, so other limits are not checked.
     pub fn exceeded(&self, time_s: f64, rpcs: u64, bytes: u64) -> Option<Failure> {
         let used =
             Self { time_s: Some(time_s), rpcs: Some(rpcs), bytes: Some(bytes), ..Self::default() };

@@ -45,7 +45,8 @@ pub struct RunResult {
 
 impl RunResult {
     /// Creates the result of a run whose process was never started.
-    pub(crate) fn without_process(clock: Clock, ending: Ending) -> Self {
+    #[doc(hidden)]
+    pub fn without_process(clock: Clock, ending: Ending) -> Self {
         Self {
             clock,
             ending,

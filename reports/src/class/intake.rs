@@ -23,7 +23,12 @@ pub enum Platform {
 
 impl fmt::Display for Platform {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{self:?}")
+        f.write_str(match self {
+            Self::Canvas => "Canvas",
+            Self::Gradescope => "Gradescope",
+            Self::Moodle => "Moodle",
+            Self::Other => "Other",
+        })
     }
 }
 

@@ -193,7 +193,7 @@ pub struct ClassArgs {
 pub struct ExportArgs {
     /// Export the grades of a class for this course platform
     ///
-    /// This writes `canvas.csv` or `moodle.csv` to the grades folder, and a zip file with feedback
+    /// This writes a file such as `canvas.csv` to the grades folder, and a zip file with feedback
     /// for the students. The class must be graded with the platform's own gradebook or worksheet as
     /// its list of students (`grader class --list`).
     #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]

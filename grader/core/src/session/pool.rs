@@ -10,7 +10,7 @@ use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::solo_run::SoloRuns;
 use runner::{
-    Allowance, CancelToken, Ending, Log, Program, RunResult, UsedTime, run_and_measure, stall,
+    Allowance, CancelToken, Ending, Program, RunResult, UsedTime, run_and_measure, stall,
 };
 
 use super::control::check_machine;
@@ -237,22 +237,10 @@ fn run_with_nonce(
 ) -> (RunResult, UsedTime) {
     match runner::secret::nonce() {
         Ok(nonce) => run_and_measure(program, &request(nonce), allowance, cancel),
-        Err(error) => (
-            RunResult {
-                clock: request(String::new()).clock,
-                ending: Ending::Failed(Failure::new(
-                    FailureKind::Internal,
-                    format!("cannot generate a random token (nonce) for the run: {error}"),
-                )),
-                cause: None,
-                record: None,
-                exit: "never started".into(),
-                wall_s: 0.0,
-                log: Log::default(),
-                pages: Vec::new(),
-                evidence: None,
-            },
-            UsedTime::default(),
-        ),
+        Err(error) => {
+            let message = format!("cannot generate a random token (nonce) for the run: {error}");
+            let ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
+            (RunResult::without_process(request(String::new()).clock, ending), UsedTime::default())
+        }
     }
 }

@@ -1,6 +1,4 @@
-//! Defines the supported course platforms. To add a platform, write a module for it and list it in
-//! [`ALL`]. If the platform imports grades, also add a variant to `cli::Gradebook` in
-//! `grader-core`. The compiler then reports what else the export needs.
+//! Defines the supported course platforms. See "Adding a course platform" in CONTRIBUTING.md.
 
 mod canvas;
 mod gradescope;
