@@ -73,7 +73,8 @@ fn report_writer_writes_to_a_device_without_replacing_the_device() {
 #[test]
 fn report_writer_writes_to_the_target_of_a_symlink() {
     let folder = tempfile::tempdir().unwrap();
-    let (file, link) = (folder.path().join("file"), folder.path().join("link"));
+    let file = folder.path().join("file");
+    let link = folder.path().join("link");
     fs::write(&file, "old").unwrap();
     symlink("file", &link).unwrap();
     Writer::open(&link).unwrap().write(b"new").unwrap();
@@ -85,7 +86,8 @@ fn report_writer_writes_to_the_target_of_a_symlink() {
 fn report_file_gets_default_permissions_or_keeps_existing_permissions() {
     let folder = tempfile::tempdir().unwrap();
     let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
-    let (ours, other) = (folder.path().join("ours"), folder.path().join("other"));
+    let ours = folder.path().join("ours");
+    let other = folder.path().join("other");
     fs::write(&other, "").unwrap();
     Writer::open(&ours).unwrap().write(b"new").unwrap();
     assert_eq!(mode(&ours), mode(&other));

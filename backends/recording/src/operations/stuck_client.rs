@@ -177,7 +177,8 @@ impl StuckClientSearch<'_> {
                     .all(|(server, stop)| server.cluster != Some(*cluster) || stop.is_some())
         });
         let behavior = stopped_group.map_or("reaches no server".to_owned(), |&(stop, cluster)| {
-            let (group, time) = (names.cluster(cluster), names.time(stop));
+            let group = names.cluster(cluster);
+            let time = names.time(stop);
             format!("keeps trying {group}, which was shut down at {time}")
         });
         let result = "no server received these requests".to_owned();

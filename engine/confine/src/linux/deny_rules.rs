@@ -115,7 +115,8 @@ pub(super) fn deny_rules(options: &FilterOptions) -> DenyRules {
         let with_timeout =
             |wait| match_all([arg_masked_eq(1, operation, wait), ArgCondition(3, Qword, Ne, 0)]);
         calls.entry(libc::SYS_futex).or_default().extend(FUTEX_WAIT_OPERATIONS.map(with_timeout));
-        let (with_files, with_time) = (arg_ne(1, 0), ArgCondition(2, Qword, Ne, 0));
+        let with_files = arg_ne(1, 0);
+        let with_time = ArgCondition(2, Qword, Ne, 0);
         calls.insert(libc::SYS_ppoll, vec![match_all([with_files]), match_all([with_time])]);
         // Deny all other `madvise` operations, because their results depend on the memory usage of
         // other processes.

@@ -50,7 +50,10 @@ impl FilterOptions {
     /// Returns the filter options for a process that has no special permissions.
     pub(super) fn basic(pid: Pid, parent_pid: u32) -> Self {
         let raw_pid = pid.as_raw_nonzero().get().cast_unsigned();
-        let (processes, sockets, network, modes) = (false, false, false, false);
+        let processes = false;
+        let sockets = false;
+        let network = false;
+        let modes = false;
         Self {
             pid: raw_pid,
             parent_pid,

@@ -96,7 +96,8 @@ fn mapped_executable() -> Option<&'static [u8]> {
     *EXECUTABLE.get_or_init(|| {
         let file = File::open("/proc/self/exe").ok()?;
         let length = usize::try_from(file.metadata().ok()?.len()).ok()?;
-        let (protection, flags) = (libc::PROT_READ, libc::MAP_PRIVATE);
+        let protection = libc::PROT_READ;
+        let flags = libc::MAP_PRIVATE;
         // SAFETY: the kernel chooses an unused address, so no existing mapping is affected.
         let mapping =
             unsafe { libc::mmap(ptr::null_mut(), length, protection, flags, file.as_raw_fd(), 0) };
@@ -164,7 +165,8 @@ impl DebugInfo {
 /// name like `src/lib.rs/@/mine.0123456789abcdef-cgu.0`. Units that cannot be read are skipped.
 fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
     let to_string = |bytes: Bytes| String::from_utf8_lossy(bytes.slice()).into_owned();
-    let (mut crate_ranges, mut units) = (Vec::new(), dwarf.units());
+    let mut crate_ranges = Vec::new();
+    let mut units = dwarf.units();
     while let Ok(Some(header)) = units.next() {
         let Ok(unit) = dwarf.unit(header) else { continue };
         let Some(name) = unit.name.map(to_string) else { continue };

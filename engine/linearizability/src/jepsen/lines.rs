@@ -89,11 +89,13 @@ fn parse_fields(line: &str) -> Result<Option<Value>, String> {
     }
     let is_type =
         |word: &str| word.strip_prefix(':').is_some_and(|keyword| EVENT_TYPES.contains(&keyword));
-    let (mut rest, mut process) = (line, "");
+    let mut rest = line;
+    let mut process = "";
     while let Some((word, after)) = rest.split_once(char::is_whitespace) {
         if is_type(word) {
             let mut reader = EdnParser(after);
-            let (f, value) = (reader.parse_value()?, reader.parse_value()?);
+            let f = reader.parse_value()?;
+            let value = reader.parse_value()?;
             let (process, error) =
                 (EdnParser(process).parse_value()?, (!reader.is_done()).then_some(true));
             let fields = serde_json::json!({

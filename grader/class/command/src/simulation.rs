@@ -96,7 +96,8 @@ pub(crate) fn replace_files(from: &Path, to: &Path) {
         fs::remove_file(&old).or_else(|_| fs::remove_dir_all(&old)).expect("removed");
     }
     for entry in fs::read_dir(from).expect("a folder").flatten() {
-        let (from, to) = (entry.path(), to.join(entry.file_name()));
+        let from = entry.path();
+        let to = to.join(entry.file_name());
         if from.is_dir() {
             replace_files(&from, &to);
         } else {

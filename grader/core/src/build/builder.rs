@@ -40,7 +40,8 @@ impl<'a> RustBuilder<'a> {
     /// Creates a builder that displays no progress, for building several submissions concurrently.
     pub fn quiet(artifacts: &'a Artifacts<'a>, base: &'a BaseConfig) -> Self {
         let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
-        let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
+        let sandbox = &base.sandbox;
+        let for_debugger = base.for_debugger;
         let go_toolchain = base.settings.go.toolchain.as_deref();
         Self {
             toolkit,

@@ -83,7 +83,8 @@ impl LockFile {
     /// by a version if the lock file has several versions of that package.
     fn find_package(&self, dependency: &str) -> Option<&LockedPackage> {
         let mut words = dependency.split(' ');
-        let (name, version) = (words.next()?, words.next());
+        let name = words.next()?;
+        let version = words.next();
         self.package.iter().find(|locked| {
             locked.name == name && version.is_none_or(|version| locked.version == version)
         })
@@ -100,7 +101,8 @@ impl LockFile {
             self.package.iter().find(|locked| locked.name == *name && locked.version == version)
         };
         let mut pending: Vec<&LockedPackage> = libraries.iter().filter_map(find_locked).collect();
-        let (mut seen, mut files) = (BTreeSet::new(), BTreeSet::new());
+        let mut seen = BTreeSet::new();
+        let mut files = BTreeSet::new();
         while let Some(locked) = pending.pop() {
             if !seen.insert((&locked.name, &locked.version)) {
                 continue;

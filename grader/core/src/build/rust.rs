@@ -90,7 +90,8 @@ impl RustBuilder<'_> {
         };
         cache::check()?;
         let stage = cache::temp_folder(&self.toolkit.programs_folder(), "trial").map_err(failed)?;
-        let (inputs, folder) = (self.empty_submission()?, stage.path());
+        let inputs = self.empty_submission()?;
+        let folder = stage.path();
         let stage =
             StagedBuild { builder: self, inputs: &inputs, staging_dir: folder, final_dir: folder };
         stage.build().map_err(|failure| failure.into_stop(sample_build_error))?;

@@ -314,7 +314,8 @@ impl StagedBuild<'_> {
     /// Returns a compiler invocation that may read all prebuilt libraries. The linker needs this
     /// access.
     fn rustc_invocation(&self, arguments: Vec<OsString>) -> ToolInvocation<'_> {
-        let (prebuilt, sandbox) = (self.inputs.prebuilt, self.builder.sandbox);
+        let prebuilt = self.inputs.prebuilt;
+        let sandbox = self.builder.sandbox;
         ToolInvocation {
             tool: "rustc",
             compiler: &prebuilt.compiler,

@@ -43,7 +43,8 @@ pub(super) fn split(text: &str) -> ParseResult<(Vec<BuildCommand>, Vec<Test>)> {
     for (number, section) in sections.iter().enumerate().skip(1) {
         let line = statements[section.start].line;
         let included = required_statements(&findings, &sections[..=number], &mut budget, line)?;
-        let (mut test_text, mut offset) = (String::new(), 0);
+        let mut test_text = String::new();
+        let mut offset = 0;
         for &index in &included {
             let statement = &statements[index];
             test_text.extend(text[offset..statement.byte_range.start].matches('\n'));

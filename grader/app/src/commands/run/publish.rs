@@ -62,7 +62,8 @@ impl RunCommand<'_> {
             if is_complete {
                 part.finish(report)?;
             }
-            let (shard, path) = (plan.tests.shard, path.display());
+            let shard = plan.tests.shard;
+            let path = path.display();
             terminal::tell(&format!("saved the results of shard {shard} in `{path}`\n"));
         }
         write_result.and(print_result)?;

@@ -118,7 +118,8 @@ impl History {
     }
 
     fn apply_random_change(&mut self, student: &'static str) {
-        let (kind, branch) = (self.dice.below(8), self.dice.one_of(&BRANCHES));
+        let kind = self.dice.below(8);
+        let branch = self.dice.one_of(&BRANCHES);
         let has_branch =
             |branch| Path::new(&format!("class/{student}/.git/refs/heads/{branch}")).exists();
         let _ = writeln!(self.log, "{student}, day {}: {kind} {branch}", STEP_DAYS[self.step]);

@@ -126,7 +126,8 @@ fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> R
             "has several submissions with different scores; set `points` in the exceptions file"
         }
         () if fraction > MAX_SCORE_FRACTION => {
-            let (points, max_points) = (first.score.points, first.score.of);
+            let points = first.score.points;
+            let max_points = first.score.of;
             return Err(format!(
                 "{points} of {max_points} points is too high; check the exceptions file, and \
                  `maximum` under [points] in grader.toml"

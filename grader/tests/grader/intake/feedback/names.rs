@@ -117,7 +117,8 @@ fn assert_feedback_is_private(inboxes: &Inboxes, groups: &[(String, Vec<u64>)]) 
 fn canvas_feedback_reaches_the_right_students_despite_confusing_names() {
     for seed in seeds(2) {
         let mut class = GeneratedClass::new(seed);
-        let (groups, mut uploads) = (class.random_groups(1 + (seed % 2) as usize * 2), Vec::new());
+        let groups = class.random_groups(1 + (seed % 2) as usize * 2);
+        let mut uploads = Vec::new();
         let mut list = "Student,ID,Section,group,Lab (72)\nPoints Possible,,,,4\n".to_owned();
         for ((name, members), id) in groups.iter().zip(520..) {
             for member in members {
