@@ -101,7 +101,8 @@ impl CancelToken {
     }
 }
 
-/// One of the active runs over which the [lost time](CancelToken::lost) is averaged.
+/// A guard that counts a run as active until the guard is dropped. The time that a run loses to the
+/// machine's load is divided by the number of active runs, and added to [`CancelToken::lost`].
 pub(crate) struct TrackedRun<'a>(&'a Inner);
 
 impl TrackedRun<'_> {

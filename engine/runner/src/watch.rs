@@ -101,8 +101,8 @@ struct Watcher<'a> {
     delays: Delays<'a>,
     /// When the run's resource usage was last checked.
     last_check: Instant,
-    /// The highest CPU time measured so far. A later measurement can be lower, because an exited
-    /// process is no longer counted if its parent does not wait for it.
+    /// The highest CPU time measured so far. A later measurement can be lower, because a
+    /// measurement omits each exited process that its parent has not waited for.
     cpu_time: Duration,
 }
 

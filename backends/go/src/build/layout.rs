@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use confine::Placed;
+use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Catalogue, Failure, Locks};
 use runner::{Judge, Program};
 use serde::Serialize;
@@ -17,7 +18,7 @@ use super::compile::output_path;
 use super::hooks::Hooks;
 use super::lab::{Lab, base_name};
 use super::raft_interface::RaftInterface;
-use super::{GoBuilder, runtime, suites};
+use super::{GoBuilder, runtime};
 use crate::cache::PROGRAM;
 use crate::calibration;
 use crate::exit::Result;
@@ -110,7 +111,7 @@ impl GoBuilder<'_> {
             own_files: source_paths(lab, false),
             course_files: source_paths(lab, true),
             functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
-            seconds: limits.fold(suites::DEFAULT_LIMIT_S, f64::max),
+            seconds: limits.fold(DEFAULT_TIME_LIMIT_S, f64::max),
             seeded: self.patched_runtime.is_some(),
             paces: self.base.settings.pacing != Some(false),
             start: self.base.date.unix_s(),

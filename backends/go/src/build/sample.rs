@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use backend::harness::request;
 use backend::trial;
+use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Clock, FailureKind, Request};
 use runner::{Allowance, Ending, run_once};
 
@@ -88,7 +89,7 @@ impl GoBuilder<'_> {
             .assemble_harness(lab, &package.folder, catalogue, &[], &judge)
             .or_else(|stop| self.build_judge().and(Err(stop)))?;
         let run = |request: &Request| {
-            let default_allowance = Allowance::for_test(request.clock, suites::DEFAULT_LIMIT_S);
+            let default_allowance = Allowance::for_test(request.clock, DEFAULT_TIME_LIMIT_S);
             let allowance = Allowance { processes: true, ..default_allowance };
             run_once(&harness.program, request, &allowance, self.interrupt.cancel()).ending
         };

@@ -6,10 +6,10 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow};
+use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Catalogue, SuiteInfo};
 
 use super::lab::{GeneratedPackage, ProgramSpec};
-use super::suites::DEFAULT_LIMIT_S;
 use crate::plan::is_source;
 use crate::plan::package::GoPackage;
 use crate::plan::script::{self, Script, lowercase_words};
@@ -103,7 +103,7 @@ pub(super) fn generate_tests(
             );
             used_names.insert(function.clone());
             let (file, suite, time_limit_s) =
-                (file.clone(), suite.clone(), DEFAULT_LIMIT_S + test.wait_seconds);
+                (file.clone(), suite.clone(), DEFAULT_TIME_LIMIT_S + test.wait_seconds);
             generated.tests.push(ScriptTest { file, function, suite, name, time_limit_s });
         }
     }

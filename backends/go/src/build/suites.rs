@@ -3,13 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Catalogue, Limits, PROTOCOL, SuiteInfo, SuiteKind, TestInfo};
 use regex_lite::Regex;
 
 use crate::exit::{Result, Stop};
-
-/// Default time limit of a test in seconds, measured on the clock that the run uses.
-pub(super) const DEFAULT_LIMIT_S: f64 = protocol::limits::DEFAULT_TIME_LIMIT_S;
 
 /// Regular expression for the suffix of a test name that identifies its suite, such as `4A`,
 /// `Part2` or `P2Unit`.
@@ -56,14 +54,14 @@ pub(super) fn create_catalogue(
                 suites.push(empty_suite(suite, title, package));
                 suites.len() - 1
             });
-        suites[suite_index].budget_s += DEFAULT_LIMIT_S;
+        suites[suite_index].budget_s += DEFAULT_TIME_LIMIT_S;
         suites[suite_index].tests.push(TestInfo {
             description: id.split_once('/').map_or("", |(_, test)| test).replace('-', " "),
             id,
             course_name: function.clone(),
             steps: Vec::new(),
             points: 1,
-            limits: Limits { time_s: Some(DEFAULT_LIMIT_S), ..Limits::default() },
+            limits: Limits { time_s: Some(DEFAULT_TIME_LIMIT_S), ..Limits::default() },
         });
     }
     let submission = package.to_owned();

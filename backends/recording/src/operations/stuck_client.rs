@@ -34,7 +34,8 @@ type SentRequest = (usize, usize);
 struct Finding<'a> {
     /// The useless requests that the client sent in a row at the end of the run.
     tail: &'a [SentRequest],
-    /// What the client does, as a phrase that follows "the client".
+    /// The client's mistake, such as "reaches no server". The message puts the words "the client"
+    /// in front of this text.
     behavior: String,
     suspect: Option<Suspect>,
     /// A sentence about the replies to the requests in `tail`.

@@ -121,7 +121,7 @@ fn read_upload(
 enum Choice {
     /// The submission that `BaseConfig::find_source` found without reading the path as an upload.
     Direct(Source),
-    /// One of several server programs in the upload.
+    /// The server program to test, if the upload contains several such programs.
     Server(Source),
     /// The folder in which `BaseConfig::find_source` must look for the submission.
     Folder(PathBuf),

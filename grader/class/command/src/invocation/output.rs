@@ -14,8 +14,8 @@ use crate::terminal::{self, Screen};
 use crate::{former_rows, grace, summary};
 
 impl Grading<'_> {
-    /// Updates the rows that earlier invocations wrote. Returns the number of rows that have the
-    /// same test result as before, but a different score or different scoring settings.
+    /// Updates the rows that earlier invocations wrote. Returns the number of rows whose score or
+    /// scoring settings have changed, although their test result is unchanged.
     pub(super) fn update_rows(&mut self) -> Result<u64> {
         let Self { invocation, class, journal, redactor, .. } = self;
         let publisher = Publisher { class, folders: invocation.folders, redactor };

@@ -76,7 +76,8 @@ impl<'r, 'a> Scenario<'r, 'a> {
     /// Checks whether `upload` lacks the mark "late" only because a partner has an extension. If
     /// so, the upload may still be late for this student.
     fn reconsider_missing_mark(&mut self, upload: &mut Candidate<'a>, stated: Stated<'_>) {
-        let (row, serial) = (self.row, upload.hand_in.serial());
+        let row = self.row;
+        let serial = upload.hand_in.serial();
         match row.student.listing.late_mark {
             LateMark::Missing if upload.hand_in.is_present => upload.when = When::MarkedLate,
             LateMark::ForUploader
