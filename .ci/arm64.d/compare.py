@@ -9,7 +9,7 @@ Runs = dict[tuple[str, int], dict[str, Any]]
 
 # The kind of failure of each faulty submission. The others must pass.
 FAULTS = {"overflows": "stack-overflow", "loops": "endless-loop"}
-# Seeds of labs in Go give other runs on each processor (docs/go-clock.md).
+# Seeds of labs in Go give other runs on each processor (docs/go-reference.md).
 MAY_DIFFER = {"go"}
 
 

@@ -206,7 +206,7 @@ fn setup_generates_ci_and_devcontainer_files_for_a_go_course() {
     assert!(read(".github/workflows/grade.yml").contains("grader run --count 5\n"));
     assert!(read(".devcontainer/install.sh").contains(" go install)\n"));
     assert!(read(".devcontainer/README.md").contains("seccomp=unconfined"));
-    assert!(read(".devcontainer/README.md").contains("/opt/toolkit/docs/student-go.md"));
+    assert!(read(".devcontainer/README.md").contains("/opt/toolkit/docs/go.md"));
     assert!(read(".devcontainer/devcontainer.json").contains("seccomp=unconfined"));
     assert!(
         run_for_output(&dir, "setup course --ci gradescope", 2)

@@ -37,6 +37,10 @@ pub(super) struct CgoPackages(BTreeMap<String, bool>);
 impl CgoPackages {
     /// Adds `package` if it uses cgo. `sources` contains the path and the text of each file of the
     /// package.
+    ///
+    /// Whether the package works without cgo is a guess, based on the files that Go compiles only
+    /// when cgo is off. The package needs cgo if there are no such files, or if their strings
+    /// contain one of the [`STUB_WORDS`].
     fn add_if_uses_cgo(&mut self, package: &str, sources: &[(&Path, &str)]) {
         let sources = || sources.iter().filter(|(file, _)| !is_test(file));
         if !sources().any(|(file, text)| imports_c(text) && is_built_with_cgo(file, text)) {

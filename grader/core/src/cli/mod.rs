@@ -85,8 +85,8 @@ pub fn version() -> String {
 #[command(name = "grader", version = version(), max_term_width = 100)]
 #[command(after_help = "Run `grader help COMMAND` to see the options of a command.\n\n\
                   The manual is in the folder docs/ of the release archive, and in toolkit/docs/ \
-                  of a Rust starter package. Start with student.md, student-go.md (for labs in \
-                  Go) or instructor.md. The exit codes are listed in grader.md.")]
+                  of a Rust starter package. Start with student.md, go.md (for labs in Go) or \
+                  instructor.md. The exit codes are listed in grader.md.")]
 pub struct Cli {
     /// The subcommand to run.
     #[command(subcommand)]

@@ -14,7 +14,7 @@ pub(super) const README_SECTION: &str = include_str!("../../../templates/devcont
 /// Text that is appended to the dev container's README for a Go course, because the course's own
 /// README does not mention `grader`.
 const GUIDE_FOR_GO: &str =
-    "\nThe guide for students is `/opt/toolkit/docs/student-go.md` in the container.\n";
+    "\nThe guide for students is `/opt/toolkit/docs/go.md` in the container.\n";
 
 /// Path of the toolkit archive from which the dev container is built.
 pub(super) const ARCHIVE_PATH: &str = ".devcontainer/toolkit.tar.gz";

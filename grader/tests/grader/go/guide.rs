@@ -1,12 +1,10 @@
-//! Runs the commands of the student guide for Go in order, on a Raft that has the bug from the
-//! guide.
+//! Runs the commands in the students' part of the guide for Go in order, on a Raft that has the bug
+//! from the guide.
 
 use needs::needs;
 use testkit::commands;
 
 use super::{TESTS_FAILED, dir_with_go_course, edit_raft_file, grader};
-
-const GUIDE_PAGE: &str = "student-go.md";
 
 /// The exit code of `grader replay` if the run does not reproduce the failure in the report.
 const NOT_REPRODUCED: i32 = 121;
@@ -28,19 +26,25 @@ const STABLE_FAILURE_OUTPUT: &[&str] = &[
     " --date 2027-01-01 ",
 ];
 
+/// Returns the part of the guide that is for students.
+fn student_guide() -> &'static str {
+    let page = testkit::manual_page("go.md");
+    let (_, rest) = page.split_once("\n## Solve a lab\n").expect("a part for students");
+    rest.split_once("\n## ").map_or(rest, |(part, _)| part)
+}
+
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn commands_in_the_student_guide_produce_the_documented_output() {
+    let guide = student_guide();
     assert!(
-        [BUGGY_CONDITION, FIXED_CONDITION, DEBUG_PRINT]
-            .iter()
-            .all(|code| testkit::manual_page(GUIDE_PAGE).contains(code))
+        [BUGGY_CONDITION, FIXED_CONDITION, DEBUG_PRINT].iter().all(|code| guide.contains(code))
     );
     let dir = dir_with_go_course();
     edit_raft_file(&dir, "election.go", &[[FIXED_CONDITION, BUGGY_CONDITION]]);
     let (mut folder, mut has_seen_log) = (dir.path(""), false);
-    for (command, shown) in commands(testkit::manual_page(GUIDE_PAGE)) {
+    for (command, shown) in commands(guide) {
         let words: Vec<&str> = command.split_whitespace().collect();
         let (codes, stable): (&[i32], &[&str]) = match words[..] {
             // Skip the commands that download or compile for a long time. Other tests cover them.
@@ -82,7 +86,7 @@ fn commands_in_the_student_guide_produce_the_documented_output() {
         let stdout = String::from_utf8_lossy(&ended.stdout);
         for line in shown.iter().chain(stable) {
             assert!(
-                testkit::manual_page(GUIDE_PAGE).contains(line) && stdout.contains(line),
+                guide.contains(line) && stdout.contains(line),
                 "{command}: no {line:?} in\n{stdout}"
             );
         }
