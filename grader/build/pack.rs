@@ -37,11 +37,9 @@ const WORKSPACE_PATHS: [&str; 13] = [
     "sdk/python/lab_server.py",
 ];
 
-/// Files in packed folders that are excluded from the pack. The list contains a page that explains
-/// a reference solution, the manual's layout files, and pages for people who have cloned the
-/// repository.
-const EXCLUDED_FILES: [&str; 6] = [
-    "docs/mapreduce.md",
+/// Files in packed folders that are excluded from the pack. The list contains the manual's layout
+/// files, and pages for people who have cloned the repository.
+const EXCLUDED_FILES: [&str; 5] = [
     "docs/SUMMARY.md",
     "docs/book.css",
     "docs/ARCHITECTURE.md",

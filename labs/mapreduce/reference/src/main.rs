@@ -1,6 +1,6 @@
 //! The `mapreduce` command, which runs MapReduce jobs on the local machine.
 //!
-//! See [`command`] for a table of the modules, and `docs/mapreduce.md` for the user guide.
+//! See [`command`] for a table of the modules, and this crate's `README.md` for the user guide.
 
 #![allow(
     clippy::disallowed_methods,

@@ -12,8 +12,8 @@ pub(crate) const FAILURE: u8 = 1;
 /// line, comes from clap.
 pub(crate) const HELP_TEXT: &str = "Exit codes:\n  0              the job succeeded\n  \
     1              the job or the worker failed\n  2              the command line is invalid\n  \
-    129, 130, 143  stopped by SIGHUP, SIGINT (Ctrl-C) or SIGTERM\n\nSee docs/mapreduce.md for file \
-    formats and memory use.";
+    129, 130, 143  stopped by SIGHUP, SIGINT (Ctrl-C) or SIGTERM\n\n\
+    See labs/mapreduce/reference/README.md for file formats and memory use.";
 
 /// Returns the exit code for a command that was stopped by the signal `number`. The code follows
 /// the shell convention of 128 plus the signal number.
