@@ -5,6 +5,8 @@
 //! content. The list of a submission's files (its manifest) is stored in the same way. The whole
 //! class shares these files, so no student must be able to find two contents with the same name.
 //! Every file is checked against its name when it is read.
+//!
+//! To be tested, a copy is restored to `OUT/ledger/work`. Any edit in that folder is undone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
