@@ -31,7 +31,8 @@ pub struct Rules {
     pub sockets: bool,
     /// Whether the program may use a network, which also requires `sockets`. The program gets a
     /// private network if the [machine supports that](crate::Sandbox::own_network), and the
-    /// machine's network otherwise.
+    /// machine's network otherwise. The program can then reach other hosts, because landlock and
+    /// seccomp cannot distinguish `localhost` from other addresses.
     pub network: bool,
     /// Whether the program may change file modes and owners by path, as linkers do. Landlock does
     /// not restrict these changes, so the program can change any file that its user can change.

@@ -15,7 +15,10 @@
 //! event can arrive in a node's past. On the real clock there are no turns, and each side sends a
 //! message whenever it has events.
 //!
-//! `docs/trust.md` in the toolkit describes which information from a node the judge trusts.
+//! The judge measures the number of messages, their size, the time and the applied log entries
+//! itself, so a node cannot lie about these values. The run fails if a node sends a malformed or
+//! oversized message. "Known gaps" in the toolkit's `docs/trust.md` lists the facts for which the
+//! judge has to trust a node.
 //!
 //! | module | contents |
 //! | --- | --- |
