@@ -4,6 +4,15 @@
 //! faults as a protocol that uses calls. The network therefore treats a message that
 //! [answers](crate::questions) another message like a reply, and every other message like a
 //! request.
+//!
+//! | fault | effect on an answer | effect on any other one-way message |
+//! | --- | --- | --- |
+//! | the network is unreliable | may be lost | may be lost or delayed |
+//! | long reordering is on | may arrive seconds late | none |
+//! | the link to the receiver is cut | arrives, unless the cut includes replies | is lost |
+//! | the network duplicates requests | arrives once | may arrive twice |
+//! | the network holds messages | is held if replies are held | is held if requests are held |
+//! | the receiver restarts before the message arrives | is lost | arrives |
 
 use std::sync::Arc;
 
