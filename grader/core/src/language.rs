@@ -24,6 +24,8 @@ pub struct Language {
     pub raft_file: &'static str,
     /// The section of the README that describes the language and the package's files.
     pub readme_section: &'static str,
+    /// The content of a package's `.gitignore`, which lists the language's build output.
+    pub gitignore: &'static str,
     /// The files of the support library, which is copied into every package.
     pub library: Files,
     /// The starter files for the Raft lab.
@@ -65,6 +67,7 @@ static LANGUAGES: [Language; 3] = [
         name: "python",
         raft_file: "raft.py",
         readme_section: include_str!("../../templates/python/about.md"),
+        gitignore: "__pycache__/\n",
         raft_starter: &[file!(template "python", "raft.py"), file!(template "python", "node.toml")],
         kv_starter: &[
             file!(template "python/kv", "kv.py"),
@@ -81,6 +84,7 @@ static LANGUAGES: [Language; 3] = [
         name: "go",
         raft_file: "raft.go",
         readme_section: include_str!("../../templates/go/about.md"),
+        gitignore: "/server\n!/server/\n",
         raft_starter: &[
             file!(template "go", "raft.go"),
             file!(template "go", "node.toml"),
@@ -112,6 +116,7 @@ static LANGUAGES: [Language; 3] = [
         name: "java",
         raft_file: "Raft.java",
         readme_section: include_str!("../../templates/java/about.md"),
+        gitignore: "/*.class\n/lab/*.class\n",
         raft_starter: &[file!(template "java", "Raft.java"), file!(template "java", "node.toml")],
         kv_starter: &[
             file!(template "java/kv", "KvClient.java"),

@@ -14,6 +14,7 @@ pub mod {{ module }};
 /// find your code.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("{{ name }}")
+        // Each call registers one part of a lab.
 {% for call in calls %}
         {{ call }}
 {% endfor %}

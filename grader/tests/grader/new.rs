@@ -116,14 +116,29 @@ fn generated_cargo_lock_omits_unneeded_dependencies() {
 #[ignore = "slow"]
 fn generated_source_files_pass_rustfmt_check() {
     let dir = TestDir::new();
-    dir.plain_grader("new all labs").assert().success();
-    let sources = ["src/lib.rs", "tests/suites.rs"].map(|file| dir.path("labs").join(file));
+    dir.plain_grader("new all labs --no-dev-container").assert().success();
+    // With a short name and one lab, the body of `submission` would fit on one line.
+    dir.plain_grader("new bank b --no-dev-container").assert().success();
+    let sources = ["labs/src/lib.rs", "labs/tests/suites.rs", "b/src/lib.rs"];
     let rustfmt = std::process::Command::new("rustfmt")
         .args(["--edition", "2024", "--check"])
-        .args(sources)
+        .args(sources.map(|file| dir.path(file)))
         .output()
         .expect("rustfmt, which comes with the toolchain");
     assert!(rustfmt.status.success(), "{}", String::from_utf8_lossy(&rustfmt.stdout));
+}
+
+#[test]
+fn starter_without_a_dev_container_has_a_gitignore_and_gets_the_container_from_setup() {
+    let dir = TestDir::new();
+    dir.plain_grader("new raft my-raft --language python --no-dev-container").assert().success();
+    let files = list_files(&dir.path("my-raft"));
+    assert_eq!(files, ".gitignore\nREADME.md\nlab_server.py\nnode.toml\nraft.py\n");
+    let readme = fs::read_to_string(dir.path("my-raft/README.md")).expect("a page");
+    assert!(!readme.contains("macOS"), "{readme}");
+
+    dir.plain_grader("setup my-raft").assert().success();
+    assert!(dir.path("my-raft/.devcontainer/toolkit.tar.gz").is_file());
 }
 
 #[test]

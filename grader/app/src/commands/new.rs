@@ -23,7 +23,7 @@ use crate::{build, proof};
 
 /// Creates a starter package for a lab. `grader new lab` creates a new lab instead.
 pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
-    let NewArgs { lab, path, name, language, ci: services, pin_rust } = args;
+    let NewArgs { lab, path, name, language, ci: services, pin_rust, no_dev_container } = args;
     if lab == "lab" {
         if name.is_some() || language.is_some() || !services.is_empty() || pin_rust {
             return Err(Stop::usage(
@@ -47,15 +47,20 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     let copies_tests = has_workflow || labs.iter().any(|lab| lab.folder.is_some());
     let hidden = if copies_tests { HiddenTests::find(base)? } else { HiddenTests::default() };
     let has_tests = hidden.hidden_test_in(labs).is_none();
-    let draft = PackageSpec { labs, name: &name, lock_file: &lock, language, has_tests };
+    let has_dev_container = !no_dev_container;
+    let draft =
+        PackageSpec { labs, name: &name, lock_file: &lock, language, has_tests, has_dev_container };
     let mut files = package_files(&draft, toolchain, base)?;
     let project = draft.project();
     let mut installer = Installer::new(&project, &base.settings)?;
     installer.hidden_tests = hidden;
-    let ci_files =
-        ci::files(&installer, &services, &validated_grading_files(&project, &services, base)?)?;
-    files.push(GeneratedFiles::from_files(&ci_files, &base.settings, None).to_file());
-    files.extend(ci_files);
+    // `--no-dev-container` conflicts with `--ci`, so no file of a service is left out here.
+    if has_dev_container {
+        let grading_files = validated_grading_files(&project, &services, base)?;
+        let ci_files = ci::files(&installer, &services, &grading_files)?;
+        files.push(GeneratedFiles::from_files(&ci_files, &base.settings, None).to_file());
+        files.extend(ci_files);
+    }
     folder::create(&path, &files, |folder| {
         if language.is_some() {
             return Ok(());

@@ -38,6 +38,12 @@ pub struct NewArgs {
     /// `grader` from the release archive.
     #[arg(long, conflicts_with = "language")]
     pub pin_rust: bool,
+    /// Leave out the dev container, which only students on macOS and Windows need
+    ///
+    /// The container's folder holds a copy of `grader`, which is by far the largest file of a
+    /// package. `grader setup` adds the container later.
+    #[arg(long, conflicts_with = "ci")]
+    pub no_dev_container: bool,
 }
 
 /// The arguments of `grader setup`.

@@ -190,9 +190,7 @@ fn is_rust(file: &Path) -> bool {
 
 /// Returns the manifest and the source files that `grader new` generates for `labs`.
 fn toolkit_starter(labs: Labs, name: &str) -> TextFiles {
-    let files = PackageSpec { labs, name, lock_file: &[], language: None, has_tests: true }
-        .rust_files()
-        .into_iter();
+    let files = PackageSpec::in_rust(labs, name).rust_files().into_iter();
     let files = files.filter(|file| file.path == Manifest::FILE || file.path.starts_with("src/"));
     files.map(|file| (file.path.into(), String::from_utf8_lossy(&file.contents).into())).collect()
 }

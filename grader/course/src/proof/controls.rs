@@ -98,8 +98,7 @@ pub(super) fn generate_starter(labs: Labs, temp_dir: &Path) -> Result<Option<Con
     };
     let name = format!("my-{}", lab.name);
     let path = temp_dir.join(&name);
-    let files = PackageSpec { labs, name: &name, lock_file: &[], language: None, has_tests: true }
-        .rust_files();
+    let files = PackageSpec::in_rust(labs, &name).rust_files();
     folder::create(&path, &files, |_| Ok(()))?;
     let (source, folder) = (Source::Package(Package { name, path }), folder.join("starter"));
     Ok(Some(Control { role: Role::Starter, source, folder, lab: Some(lab) }))

@@ -63,9 +63,23 @@ pub struct PackageSpec<'a> {
     /// Whether `cargo test` runs the lab's tests. This is `false` if the tests are hidden from
     /// students.
     pub has_tests: bool,
+    /// Whether the package has a dev container, which its README then explains.
+    pub has_dev_container: bool,
 }
 
-impl PackageSpec<'_> {
+impl<'a> PackageSpec<'a> {
+    /// Describes a package in Rust that has tests and a dev container, and an empty `Cargo.lock`.
+    pub fn in_rust(labs: Labs, name: &'a str) -> Self {
+        Self {
+            labs,
+            name,
+            lock_file: &[],
+            language: None,
+            has_tests: true,
+            has_dev_container: true,
+        }
+    }
+
     /// Returns the files of a package in `language`. `examples` are sample JSON lines of a
     /// course-defined lab, which are shown in the README.
     pub fn files_for_language(&self, language: &Language, examples: &[String]) -> Vec<File> {
@@ -76,10 +90,13 @@ impl PackageSpec<'_> {
         let lab = self.labs.iter().find(|lab| lab.folder.is_some());
         let assignment = lab.map(|lab| &*lab.starter.readme);
         let head = include_str!("../../../templates/servers/README.md");
-        let readme = [head, language.readme_section, devcontainer::README_SECTION].join("\n");
+        let readme = self.readme_template(&[head, language.readme_section]);
         let examples = examples.join("\n");
         let values = context! { sources, assignment, examples, ..self.template_values() };
-        let mut files = vec![File::new("README.md", template::render(&readme, values))];
+        let mut files = vec![
+            File::new("README.md", template::render(&readme, values)),
+            File::new(".gitignore", language.gitignore),
+        ];
         files.extend(starter_files.into_iter().map(|(name, text)| File::new(name, text)));
         files.extend(language.library.iter().map(|(name, text)| File::new(*name, *text)));
         files
@@ -109,16 +126,14 @@ impl PackageSpec<'_> {
 
     /// Returns the files of a Rust package.
     pub fn rust_files(&self) -> Vec<File> {
+        let readme = self.readme_template(&[include_str!("../../../templates/common/README.md")]);
         let mut files = vec![
             File::new(
                 "Cargo.toml",
                 self.render(include_str!("../../../templates/common/Cargo.toml.jinja")),
             ),
             File::new("Cargo.lock", self.lock_file),
-            File::new(
-                "README.md",
-                self.readme(include_str!("../../../templates/common/README.md")),
-            ),
+            File::new("README.md", self.render(&readme)),
             File::new(
                 ".gitignore",
                 self.render(include_str!("../../../templates/common/gitignore")),
@@ -159,8 +174,10 @@ impl PackageSpec<'_> {
         self.labs.with_bases().any(|lab| lab.name == "mapreduce")
     }
 
-    fn readme(&self, template: &str) -> String {
-        self.render(&format!("{template}\n{}", devcontainer::README_SECTION))
+    /// Joins `sections` and the section about the dev container, if the package has a container.
+    fn readme_template(&self, sections: &[&str]) -> String {
+        let container_section = self.has_dev_container.then_some(devcontainer::README_SECTION);
+        [sections, container_section.as_slice()].concat().join("\n")
     }
 
     /// Renders `template` with the values of this package.
@@ -194,6 +211,7 @@ impl PackageSpec<'_> {
             has_raft => self.has_raft(),
             has_mapreduce => self.has_mapreduce(),
             has_tests => self.has_tests,
+            has_dev_container => self.has_dev_container,
             in_rust => self.language.is_none(),
             source => self.language.map(|language| language.raft_file),
             rust_version => env!("CARGO_PKG_RUST_VERSION"),
@@ -211,8 +229,7 @@ mod tests {
 
     fn starter_files(labs: &str) -> Vec<File> {
         let labs = Labs::from_name(labs).expect("a lab");
-        PackageSpec { labs, name: "my-lab", lock_file: b"", language: None, has_tests: true }
-            .rust_files()
+        PackageSpec::in_rust(labs, "my-lab").rust_files()
     }
 
     fn file_text(files: &[File], path: &str) -> String {

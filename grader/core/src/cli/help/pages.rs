@@ -193,7 +193,10 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
     },
     HelpPage {
         command: "new",
-        own_group: Some(("Set up the package", &["language", "name", "ci", "pin-rust"])),
+        own_group: Some((
+            "Set up the package",
+            &["language", "name", "ci", "pin-rust", "no-dev-container"],
+        )),
         examples: &[
             ("Start the Raft lab in Rust", "grader new raft my-raft"),
             (
