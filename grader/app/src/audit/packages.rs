@@ -128,8 +128,8 @@ fn create_new_folder(folder: &Path) -> Result<PathBuf> {
 }
 
 /// Writes a `grader.toml` into `folder`, so that the packages that the audit has generated there
-/// can be built later. The file allows the dependencies in `settings`, and the toolkit packages
-/// that `breakable` names. Those toolkit packages contain the built-in bugs.
+/// can be built later. The file lists the course's labs and the dependencies in `settings`, and the
+/// toolkit packages that `breakable` names. Those toolkit packages contain the built-in bugs.
 pub(crate) fn write_build_settings(
     folder: &Path,
     settings: &BuildSettings,
@@ -143,7 +143,9 @@ pub(crate) fn write_build_settings(
         dependencies.insert(package.clone(), dependency.into());
     }
     let build = Table::from_iter([("dependencies".into(), dependencies.into())]);
-    let text = Table::from_iter([("build".into(), build.into())]).to_string();
+    let labs: Vec<_> = settings.labs.iter().map(|lab| lab.to_string_lossy().into_owned()).collect();
+    let text = Table::from_iter([("labs".into(), labs.into()), ("build".into(), build.into())])
+        .to_string();
     write_files(folder, vec![("grader.toml".into(), text)])
         .map_err(|error| Stop::new(SETUP, format!("{error:#}")))
 }
