@@ -67,6 +67,8 @@ struct Peer {
     /// The lowest previous log index of the AppendEntries requests that this peer has rejected
     /// since the last fault or change of leader.
     lowest_rejected_index: Option<LogIndex>,
+    /// Whether this peer has rejected the latest AppendEntries request that it handled.
+    is_rejecting: bool,
 }
 
 /// A request that the leader has sent while the cluster was idle.
@@ -135,7 +137,9 @@ impl HeartbeatCounter {
 
     fn forget_progress(&mut self) {
         for peer in &mut self.peers {
-            (peer.match_index, peer.lowest_rejected_index) = (0, None);
+            peer.match_index = 0;
+            peer.lowest_rejected_index = None;
+            peer.is_rejecting = false;
         }
     }
 
@@ -152,6 +156,7 @@ impl HeartbeatCounter {
             return;
         }
         let peer = &mut self.peers[follower];
+        peer.is_rejecting = !success;
         let is_progress = if success {
             let last = append.last().index;
             let is_progress = last > peer.match_index;
@@ -208,9 +213,14 @@ impl HeartbeatCounter {
             );
             return Some(Finding::failed_check(Severity::Warning, None, message));
         }
+        let advice = if self.peers[to].is_rejecting {
+            "The server refuses these requests. Check why the leader cannot repair the server's log"
+        } else {
+            "Send heartbeats less often"
+        };
         let message = format!(
             "{expected} from leader {leader} to server {to} while the cluster is idle, but the \
-             leader sent {read} requests in {} (from {} to {}). Send heartbeats less often",
+             leader sent {read} requests in {} (from {} to {}). {advice}",
             Seconds(now.saturating_sub(first)),
             Seconds(first),
             Seconds(now),
@@ -322,6 +332,15 @@ mod tests {
             commit: 0,
             placement: raft_checkers::Placement::Defined,
         }
+    }
+
+    #[test]
+    fn heartbeat_limit_does_not_blame_the_heartbeat_rate_for_refused_requests() {
+        let refuse = |counter: &mut HeartbeatCounter, now| {
+            counter.on_append_handled(0, &append(5), false, now);
+        };
+        let message = send_periodically(&mut counter_with_leader(), 10, refuse).unwrap();
+        assert!(message.ends_with("why the leader cannot repair the server's log"), "{message}");
     }
 
     #[test]
