@@ -4,7 +4,8 @@
 //! if the run has a busy wait, or if the run fails and the timer repeatedly causes messages.
 //!
 //! A correct server may poll with a very short timer. A detected timer therefore only explains a
-//! failure or replaces a warning, and never causes a failure.
+//! failure or replaces a warning, and never causes a failure. Such a run can take much CPU time,
+//! but ending the run early could change its verdict.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -72,7 +72,8 @@ impl RunLimit {
         let limit = self.number(limits).filter(|limit| used > *limit)?;
         let Check { kind, message, .. } = self.check?;
         let advice = format!(
-            "the instructor can raise this limit by setting `{}` under `[limits]` in `grader.toml`",
+            "`--{0}` changes this limit. For grading, the instructor can set `{0}` under \
+             `[limits]` in `grader.toml`",
             self.name
         );
         Some(Failure { details: vec![advice], ..Failure::new(kind, message(used, limit)) })
