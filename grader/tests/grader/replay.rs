@@ -59,6 +59,13 @@ error: no submission in `[..]`: the folder contains no `Cargo.toml`, no `node.to
 
 "#]]);
 
+    // The replay does not read a settings file that only the report specifies.
+    dir.write("configured.json", &text.replace("--harness ", "--config /course.toml --harness "));
+    dir.grader("replay configured.json").assert().code(0).stderr_eq(str![[r#"
+warning: the run in the report (configured.json) used a settings file, so this replay may differ. If you trust that file, add `--config /course.toml`
+
+"#]]);
+
     // The replay command in the report works when it is pasted into a shell.
     let line = report["suites"][0]["tests"][0]["failures"][0]["replay"].as_str().expect("a line");
     let shell = std::process::Command::new("sh").args(["-c", line]).output().expect("a shell");

@@ -10,7 +10,7 @@ use reports::units::plural;
 use reports::{Report, replay};
 
 use crate::cli::values::Count;
-use crate::cli::{self, Command, LimitArgs, ReplayArgs, WorldArgs};
+use crate::cli::{self, Cli, Command, LimitArgs, ReplayArgs, WorldArgs};
 use crate::commands::history;
 use crate::exit::{NO_TESTS, Result, SETUP, Stop};
 use crate::files::current_folder;
@@ -46,12 +46,20 @@ pub(super) fn find_failure(
     };
     let (test, failure) = select_failure(&report, args, &name)?;
     let words = replay::words(&failure.replay).unwrap_or_default();
-    let Ok(Command::Replay(mut recorded)) = cli::parse(words).map(|cli| cli.command) else {
+    let Ok(Cli { command: Command::Replay(mut recorded), global }) = cli::parse(words) else {
         let line = &failure.replay;
         return Err(setup_error(format!(
             "the report ({name}) contains an invalid replay command: {line}"
         )));
     };
+    // A settings file can run code, so only the user may select the file.
+    if let Some(file) = global.config.filter(|_| base.settings.file.is_none()) {
+        terminal::warn(&format!(
+            "the run in the report ({name}) used a settings file, so this replay may differ. If \
+             you trust that file, add `{}`",
+            replay::line([OsStr::new("--config"), file.as_os_str()])
+        ));
+    }
     let is_unconfined_file = args.debug && args.report.as_deref().is_some_and(Path::is_file);
     let race = args.submission.go.race.or(recorded.submission.go.race);
     if args.submission.is_given() {
