@@ -1,0 +1,11 @@
+const _: () = { fn f() { labrt::diagnosis::dismiss_clues() } };
+const _: () = { fn f() { labrt::load::wait_for_measurement() } };
+const _: () = { fn f() -> labrt::load::Stopwatch { <labrt::load::Stopwatch>::start() } };
+const _: () = { fn f() -> std::time::Duration { labrt::load::lost_time() } };
+const _: () = { fn f() where labrt::load::Stopwatch: Clone + std::fmt::Debug + Copy + Send + Sync {} };
+const _: () = { fn f(a0: &[Vec<labrt::waits::Thread>], a1: std::time::Duration) -> bool { labrt::waits::has_culprit(a0, a1) } };
+const _: () = { fn f(a0: &labrt::load::Stopwatch) -> std::time::Duration { <labrt::load::Stopwatch>::lost(a0) } };
+const _: () = { fn f(a0: &labrt::load::Stopwatch, a1: std::time::Duration) -> bool { <labrt::load::Stopwatch>::has_exceeded(a0, a1) } };
+const _: () = { fn f(a0: &std::path::Path) { labrt::load::use_measurements(a0) } };
+const _: () = { use labrt::load::Stopwatch; };
+const _: () = { use labrt::load; };
