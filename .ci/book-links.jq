@@ -4,7 +4,8 @@
         # From a file at the top of the repository to a page, and from a page to such a file.
         gsub("\\]\\(docs/"; "](")
         | gsub("\\]\\(\\.\\./(?<file>[A-Z]+\\.md)"; "](\(.file)")
-        # To sources and schemas, which are not in the book: their names remain.
+        # To READMEs, sources and schemas, which are not in the book: their names remain.
+        | gsub("\\[(?<name>[^]]+)\\]\\([^)]*README\\.md\\)"; .name)
         | gsub("\\[(?<name>[^]]+)\\]\\(\\.\\./[^)]*/[^)]*\\)"; .name)
     else . end
 )
