@@ -25,6 +25,7 @@ INTERNAL_SOURCES = re.compile(r"grader/(?!src/)|backends/handin/|testing/|labs/[
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 # Other people's types whose public name does not follow from where they are defined.
 ELSEWHERE = {
+    "jiff::Date": "jiff::civil::Date",
     "jiff::TimeZone": "jiff::tz::TimeZone",
     "nix::Errno": "nix::errno::Errno",
     "rustix::Pid": "rustix::process::Pid",

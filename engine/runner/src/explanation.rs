@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use protocol::Request;
 
-use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_and_measure};
+use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_with_used_time};
 
 /// Tries to explain the failure in `result` by running `request` again with a more detailed
 /// recording. The program's observer decides whether a second run can help. The verdict never
@@ -22,7 +22,7 @@ pub fn explain_failure(
         return Duration::ZERO;
     };
     let allowance = Allowance { live_log: false, ..allowance.clone() };
-    let (repetition, used) = run_and_measure(program, &request, &allowance, cancel);
+    let (repetition, used) = run_with_used_time(program, &request, &allowance, cancel);
     adopt_explanation(result, repetition);
     used.cpu
 }

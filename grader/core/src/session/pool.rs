@@ -10,7 +10,7 @@ use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::solo_run::SoloRuns;
 use runner::{
-    Allowance, CancelToken, Ending, Program, RunResult, UsedTime, run_and_measure, stall,
+    Allowance, CancelToken, Ending, Program, RunResult, UsedTime, run_with_used_time, stall,
 };
 
 use super::control::check_machine;
@@ -236,7 +236,7 @@ fn run_with_nonce(
     cancel: &CancelToken,
 ) -> (RunResult, UsedTime) {
     match runner::secret::nonce() {
-        Ok(nonce) => run_and_measure(program, &request(nonce), allowance, cancel),
+        Ok(nonce) => run_with_used_time(program, &request(nonce), allowance, cancel),
         Err(error) => {
             let message = format!("cannot generate a random token (nonce) for the run: {error}");
             let ending = Ending::Failed(Failure::new(FailureKind::Internal, message));

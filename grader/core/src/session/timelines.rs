@@ -16,7 +16,7 @@ use protocol::{Clock, FailureKind, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
 use reports::remarks::Subject;
 use reports::{Report, Timeline};
-use runner::{CancelToken, RunResult, run_and_measure};
+use runner::{CancelToken, RunResult, run_with_used_time};
 
 use super::Session;
 use super::hang_tracker::is_hang;
@@ -146,7 +146,7 @@ impl TimelineRecorder<'_> {
             return Ok(None);
         }
         let allowance = session.run_allowance(test, seed);
-        let (mut result, used) = run_and_measure(program, &request, &allowance, cancel);
+        let (mut result, used) = run_with_used_time(program, &request, &allowance, cancel);
         cpu_time.set(cpu_time.get().saturating_add(used.cpu));
         ensure!(
             is_same(&result),
