@@ -38,11 +38,26 @@ pub(super) fn check(
     }
     if let Some(doubt) = assignment_doubt {
         ask_instead(ledger, doubt, grades, |grade| {
-            grade.counted.is_some() || !grade.questions.is_empty()
+            grade.counted.is_some()
+                || !grade.questions.is_empty()
+                || grade.adjustment.by_hand.is_some()
         });
+        hold_manual_grades(ledger, doubt, grades);
     }
     if let Some(doubt) = &policy.download_doubt {
         ask_instead(ledger, doubt, grades, |_| true);
+        hold_manual_grades(ledger, doubt, grades);
+    }
+}
+
+/// Asks about `doubt` in the rows whose grade the instructor has set manually. If the download
+/// belongs to another lab, such a grade may be meant for that lab too.
+fn hold_manual_grades(ledger: &Ledger, doubt: &Doubt, grades: &mut [Grade]) {
+    if ledger.answers.contains_key(&doubt.id) {
+        return;
+    }
+    for grade in grades.iter_mut().filter(|grade| grade.adjustment.by_hand.is_some()) {
+        grade.questions.push(doubt.question());
     }
 }
 

@@ -98,6 +98,14 @@ fn download_that_seems_to_be_from_another_assignment_needs_review() {
             "bad 0, asks accept",
         ),
         (
+            "a manual grade may be meant for the other assignment",
+            |class| {
+                wrong_download(class);
+                class.students[0].exception.points = Some(0.5);
+            },
+            "bad 0.5, asks accept",
+        ),
+        (
             "confirmed",
             |class| {
                 wrong_download(class);
