@@ -103,12 +103,13 @@ pub(crate) fn check_graded_are_present(
     // another column of the list.
     let other_ids: BTreeSet<&String> =
         with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
+    let is_present = |id: &String| ids.overlap(id) || other_ids.contains(id);
+    // Work from an ignored download may be missing, because that download was the wrong one.
     let graded = grades.rows().filter(|entry| {
-        entry.has_work() && !ledger.ignores_downloads_of_work(entry.account.iter(), &entry.digest)
+        let is_ignored = ledger.ignores_downloads_of_work(entry.account.iter(), &entry.digest);
+        entry.has_work() && (!is_ignored || is_present(&entry.row.id))
     });
-    let found = graded
-        .clone()
-        .filter(|entry| ids.overlap(&entry.row.id) || other_ids.contains(&entry.row.id));
+    let found = graded.clone().filter(|entry| is_present(&entry.row.id));
     let description = format!("submissions that were already graded into `{}`", out.display());
     reject_too_few(found.count(), graded.count(), &plan.download, &description).map_err(|stop| {
         match ledger.used_downloads().last() {
