@@ -63,6 +63,7 @@ error: no submission in `[..]`: the folder contains no `Cargo.toml`, no `node.to
     dir.write("configured.json", &text.replace("--harness ", "--config /course.toml --harness "));
     dir.grader("replay configured.json").assert().code(0).stderr_eq(str![[r#"
 warning: the run in the report (configured.json) used a settings file, so this replay may differ. If you trust that file, add `--config /course.toml`
+log of a failing run
 
 "#]]);
 
