@@ -84,13 +84,7 @@ fn check_term(seed: u64) -> Vec<bool> {
             };
             let others = grade.questions.iter().filter(|other| !is_about_settings(other));
             let mut others = others.flat_map(|other| class.answers(grade, other));
-            // The question about an outdated download stands in for the questions that it hides.
-            // It is needed if the answers to those questions lead to different grades.
-            let stands_in =
-                question.answers.iter().any(|one| one.name.as_deref() == Some("older-download"));
-            let hides_a_choice = |answer| reachable(&class, grade, answer, 2).len() > 1;
             let matters = matters_in(&class)
-                || (stands_in && answers.iter().any(hides_a_choice))
                 || others.any(|other| matters_in(&class.answered(grade, &other)));
             assert!(matters, "no answer matters: {question:?}\n{grade:?}\n{term:?}");
         }
