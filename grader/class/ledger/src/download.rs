@@ -101,19 +101,20 @@ impl Ledger {
             .filter(|(_, download)| !self.ignores_download(&download.id))
     }
 
-    /// Returns whether a newer download than the current one has been graded. Uses the platform's
-    /// file IDs if there are any, and otherwise the order in which the downloads were first graded.
-    pub(crate) fn has_newer_download(&self) -> bool {
-        let mut known = self.hand_ins(self.accounts.keys());
-        match self.present(self.accounts.keys()).map(HandIn::serial).max() {
-            Some(0) | None => {
-                let newest = self.used_downloads().next_back();
-                newest.is_some_and(|(_, download)| download.id != self.current_download)
-            }
-            Some(newest) => {
-                known.any(|other| other.serial() > newest && !self.ignores_downloads_of(other))
-            }
-        }
+    /// Returns the accounts for which a newer download than the current one had other work. Uses
+    /// the platform's file IDs to order the downloads if there are any, and otherwise the order in
+    /// which the downloads were first graded.
+    pub(crate) fn accounts_with_newer_work(&self) -> BTreeSet<&String> {
+        let newest_serial = self.present(self.accounts.keys()).map(HandIn::serial).max();
+        let newest_download = self.used_downloads().next_back();
+        let is_newer = |hand_in: &HandIn| match newest_serial {
+            Some(0) | None => newest_download.is_some_and(|(_, newest)| {
+                newest.id != self.current_download
+                    && hand_in.downloads.contains(&newest.id) != hand_in.is_present
+            }),
+            Some(newest) => hand_in.serial() > newest && !self.ignores_downloads_of(hand_in),
+        };
+        self.accounts.keys().filter(|account| self.hand_ins([account]).any(is_newer)).collect()
     }
 
     /// Returns whether the current download appears to be from the same assignment as the downloads

@@ -21,12 +21,19 @@ pub(super) fn check(
     assignment_doubt: Option<&Doubt>,
     grades: &mut [Grade],
 ) {
-    let open = grades.iter().flat_map(|grade| &grade.questions);
+    let outdated_accounts = ledger.accounts_with_newer_work();
+    let has_newer_work = |grade: &Grade| {
+        policy.students[grade.student].all_accounts().any(|own| outdated_accounts.contains(own))
+    };
+    let open = grades.iter().filter(|grade| has_newer_work(grade));
+    let open = open.flat_map(|grade| &grade.questions);
     let symptoms = open.filter(|question| is_about_uploads(question));
     let symptoms: BTreeSet<&String> = symptoms.map(|question| &question.id).collect();
-    if symptoms.len() > 1 && ledger.has_newer_download() {
+    if symptoms.len() > 1 {
         let doubt = questions::downloads::outdated(ledger);
-        ask_instead(ledger, &doubt, grades, |grade| grade.questions.iter().any(is_about_uploads));
+        ask_instead(ledger, &doubt, grades, |grade| {
+            has_newer_work(grade) && grade.questions.iter().any(is_about_uploads)
+        });
     }
     if let Some(doubt) = &policy.groups_doubt {
         ask_instead(ledger, doubt, grades, |grade| {

@@ -45,6 +45,8 @@ pub(super) enum Answer {
     LearnTime(usize, i64),
     /// Download again, and get work that passes every test.
     DownloadAgain,
+    /// Pass the download that has the newest known upload of every account.
+    PassNewestDownload,
     AcceptMissing,
 }
 
@@ -385,6 +387,8 @@ impl<'a> Class<'a> {
         all.extend(question.text.contains("--accept-missing").then_some(Answer::AcceptMissing));
         let may_download = question.text.contains("download the uploads again");
         all.extend(may_download.then_some(Answer::DownloadAgain));
+        let has_newer_download = question.text.contains("pass the newest download");
+        all.extend(has_newer_download.then_some(Answer::PassNewestDownload));
         all
     }
 
@@ -421,6 +425,19 @@ impl<'a> Class<'a> {
                         Source::Upload { name: "new".to_owned(), attempt: 0, serial: u64::MAX };
                     let version = Version { number: 99, passes: TESTS };
                     this.ledger.record(account, hand_in(source, version, HandedIn::default()));
+                }
+            }
+            Answer::PassNewestDownload => {
+                let serial = |hand_in: &HandIn| match hand_in.source {
+                    Source::Upload { serial, .. } => Some(serial),
+                    _ => None,
+                };
+                for account in this.ledger.accounts.values_mut() {
+                    let newest = account.hand_ins.values().filter_map(|any| serial(any)).max();
+                    for upload in account.hand_ins.values_mut().filter(|any| serial(any).is_some())
+                    {
+                        upload.is_present = serial(upload) == newest;
+                    }
                 }
             }
             Answer::AcceptMissing => {

@@ -30,6 +30,15 @@ fn grades_are_correct_or_under_review_in_200_random_semesters() {
     check_terms(200);
 }
 
+/// In these terms, one team's uploads vanish while another team changes its members or reactivates
+/// an earlier upload.
+#[test]
+fn question_about_an_outdated_download_holds_only_students_with_newer_work() {
+    for seed in [3997, 7383, 8175] {
+        check_term(seed);
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn grades_are_correct_or_under_review_in_thousands_of_random_semesters() {
