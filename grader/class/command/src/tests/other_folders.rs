@@ -96,6 +96,9 @@ fn next_lab_beside_the_first_raises_no_question() {
 fn download_in_which_everybody_has_new_work_raises_one_question() {
     let course = course_with_second_download();
     course.download("subs", &[("abaraada_101_2001", 1), ("bergben_102_2002", 1)]);
-    let answer = course.grade("@/subs").answer("same-assignment");
+    let grading = course.grade("@/subs");
+    // Student 103 has no upload, and a 0 could replace a grade of another lab.
+    assert_eq!(grading.exported(), "");
+    let answer = grading.answer("same-assignment");
     assert_eq!(course.grade(&format!("@/subs {answer}")).exported(), "101=40 102=40 103=0");
 }

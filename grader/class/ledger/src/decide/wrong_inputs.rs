@@ -43,15 +43,8 @@ pub(super) fn check(
                 || !grade.questions.is_empty()
         });
     }
-    if let Some(doubt) = assignment_doubt {
-        ask_instead(ledger, doubt, grades, |grade| {
-            grade.counted.is_some()
-                || !grade.questions.is_empty()
-                || grade.adjustment.by_hand.is_some()
-        });
-        hold_manual_grades(ledger, doubt, grades);
-    }
-    if let Some(doubt) = &policy.download_doubt {
+    // If the download belongs to another lab, even a 0 for a missing submission may be wrong.
+    for doubt in assignment_doubt.into_iter().chain(&policy.download_doubt) {
         ask_instead(ledger, doubt, grades, |_| true);
         hold_manual_grades(ledger, doubt, grades);
     }
