@@ -6,6 +6,8 @@
     reason = "how the banned items behave is what is tested"
 )]
 
+use std::fs;
+use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, RwLock, mpsc};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -204,6 +206,21 @@ fn parking_the_os_thread_fails_the_simulation() {
         let (_sender, receiver) = crossbeam_channel::bounded::<()>(1);
         let _ = receiver.recv(); // crossbeam
     });
+}
+
+#[test]
+fn os_thread_sleeps_after_a_simulation_has_failed_in_park() {
+    static STAT_FILE: OnceLock<PathBuf> = OnceLock::new();
+    expect_verdict(VerdictKind::BlockedOutside, || {
+        STAT_FILE.get_or_init(|| fs::canonicalize("/proc/thread-self/stat").unwrap());
+        std::thread::park();
+    });
+    let is_sleeping = || fs::read_to_string(STAT_FILE.get().unwrap()).unwrap().contains(") S ");
+    let start = Instant::now();
+    while !is_sleeping() {
+        assert!(start.elapsed() < Duration::from_mins(1), "the OS thread keeps running");
+        std::thread::sleep(Duration::from_millis(1));
+    }
 }
 
 #[test]

@@ -55,7 +55,7 @@ static CAPTURED_FRAMES: Mutex<Option<Frames>> = Mutex::new(None);
 static CAPTURED_LAST_CALL: Mutex<Option<(String, String)>> = Mutex::new(None);
 static HANDLER_FINISHED: AtomicBool = AtomicBool::new(false);
 
-/// Runs `body` on a new OS thread. The thread is parked forever after `body` returns, because the
+/// Runs `body` on a new OS thread. The thread sleeps forever after `body` returns, because the
 /// program's thread-local destructors must not run after the simulation has ended.
 ///
 /// # Panics
@@ -73,9 +73,7 @@ pub(crate) fn spawn_sim_thread<T: Send + 'static>(
             super::interpose::detect_parker_address();
             let _ = id_sender.send(current_thread_id());
             let _ = result_sender.send(body());
-            loop {
-                std::thread::park();
-            }
+            sleep_forever()
         })
         .expect("an OS thread for the world");
     let thread = id_receiver.recv().expect("the world's thread has started");
@@ -243,6 +241,14 @@ extern "C" fn handle_signal(_signal: c_int, _info: *mut libc::siginfo_t, ucontex
         *CAPTURED_LAST_CALL.lock().unwrap_or_else(PoisonError::into_inner) = label_and_call;
     }
     HANDLER_FINISHED.store(true, Ordering::Release);
+    sleep_forever()
+}
+
+/// Blocks the calling OS thread without using CPU time.
+///
+/// `std::thread::park` cannot do that here. If a lab thread has failed inside that function, the OS
+/// thread still counts as parked, and the next call would spin.
+fn sleep_forever() -> ! {
     loop {
         // SAFETY: `pause` only waits for a signal.
         unsafe { libc::pause() };
