@@ -28,9 +28,6 @@ def library(files: list[str]) -> Path:
 def crates(toolkit: Path, command: list[str]) -> list[str]:
     """Returns rustc's flags for the toolkit's crates and those that they depend on."""
     cargo = ["cargo", *command, "--workspace", "--lib", "--locked", "--message-format=json"]
-    # `needs` is rebuilt if PATH differs, and Python's version managers change PATH. Cargo would
-    # then compile all tests again that use this crate. No release offers it.
-    cargo.append("--exclude=needs")
     said = subprocess.run(cargo, cwd=toolkit, stdout=subprocess.PIPE, check=True).stdout
     built = [one for one in map(json.loads, said.splitlines()) if "filenames" in one]
     # Of two crates with one name, ours counts, or else the later version.
