@@ -15,6 +15,8 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
+      - uses: actions/setup-node@v6
+        with: {node-version: "26"}
       - run: .ci/run
   book:
     runs-on: ubuntu-latest

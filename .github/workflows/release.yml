@@ -14,6 +14,8 @@ jobs:
       - uses: actions/checkout@v7
       - name: the tag is the workspace's version
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - uses: actions/setup-node@v6
+        with: {node-version: "26"}
       - name: all tests, with the full campaigns
         run: LAB_FULL=1 .ci/run
   arm64:

@@ -82,8 +82,7 @@ impl RpcError {
             Self::Codec(_) => "the argument and reply types",
         };
         if place.is_none_or(diagnosis::is_submissions) {
-            let location_suffix =
-                place.map(|place| format!(" in the call at {place}")).unwrap_or_default();
+            let location_suffix = place.map_or_default(|place| format!(" in the call at {place}"));
             let hint = Part::RpcCalls.advise(format!("Compare {suspect}{location_suffix}"));
             diagnosis::add_clue(Clue::with_hint(format!("an RPC failed: {self}"), &hint));
         }

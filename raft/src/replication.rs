@@ -239,7 +239,7 @@ mod tests {
     fn leader_sends_no_entries_to_an_unresponsive_follower() {
         let mut state = leader(3);
         let after_silence = Instant::now() + SILENCE + HEARTBEAT;
-        assert!(state.next_append(1, after_silence).entries.is_empty());
+        assert_eq!(state.next_append(1, after_silence).entries, []);
     }
 
     #[test]

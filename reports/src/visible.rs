@@ -63,7 +63,7 @@ pub(crate) const HIDDEN_ROW: (&str, &str) =
 pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec<(String, String)> {
     let visible_report = without(report, hidden);
     let disputes = dispute_row(report).map(|(name, full_text)| {
-        let mut text = dispute_row(&visible_report).map(|(_, text)| text).unwrap_or_default();
+        let mut text = dispute_row(&visible_report).map_or_default(|(_, text)| text);
         if text != full_text {
             text.insert_str(0, "The course staff must review the result of a hidden test. ");
         }

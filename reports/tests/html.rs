@@ -195,7 +195,7 @@ fn student_page_shows_the_graded_version_below_the_points() {
         let mut lines = text.lines().skip_while(|line| !line.starts_with("3 of 4 points"));
         assert_eq!(lines.nth(1), Some(version), "{text}");
     }
-    assert!(attribute_values(&graded, "header .facts", "class").is_empty());
+    assert_eq!(attribute_values(&graded, "header .facts", "class"), [""; 0]);
     assert_eq!(attribute_values(&graded, "main > :last-child .facts", "class").len(), 1);
 }
 

@@ -282,8 +282,7 @@ fn add_scenario_report(result: &mut RunResult, played: Played) {
 /// the goroutines of a deadlock.
 fn describe_later_failure(failure: &Failure) -> String {
     let Failure { kind, message, location, details, .. } = failure;
-    let location_suffix =
-        location.as_ref().map(|location| format!(" (at {location})")).unwrap_or_default();
+    let location_suffix = location.as_ref().map_or_default(|location| format!(" (at {location})"));
     let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
         // The first detail line may explain a wrong value of a key/value store. Append that

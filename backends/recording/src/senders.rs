@@ -29,8 +29,7 @@ impl Senders {
     pub(crate) fn senders_of(&self, request: RequestKey) -> impl Iterator<Item = ServerId> + use<> {
         let tables = [&self.newer, &self.older].into_iter();
         let mask = tables.filter_map(|table| table.get(&request)).fold(0, |mask, bits| mask | bits);
-        (0..(u64::BITS - mask.leading_zeros()) as usize)
-            .filter(move |sender| mask >> sender & 1 == 1)
+        (0..mask.bit_width() as usize).filter(move |sender| mask >> sender & 1 == 1)
     }
 
     /// Returns the approximate memory use of the table, in bytes.

@@ -180,7 +180,7 @@ impl<F: Finder> Opener<'_, F> {
 
 /// The answer that `asker` has for `doubt`.
 fn answer(asker: Asker<'_>, doubt: &Doubt) -> Option<String> {
-    let shown_as = Some(doubt.id.as_str()).filter(|_| !doubt.is_silent);
+    let shown_as = (!doubt.is_silent).then_some(doubt.id.as_str());
     asker.supposed(&doubt.question()).or_else(|| asker.answers.answer_to(doubt, shown_as))
 }
 

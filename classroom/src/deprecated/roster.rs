@@ -239,7 +239,7 @@ fn entries<S: Gradable>(
         let by_folder = in_class(&folder).filter(|_| is_alone);
         let repository = repositories[at].clone().map(|(repository, place)| {
             let inside = place.strip_prefix(&repository).ok().filter(|_| !is_alone);
-            let inside = inside.map(Path::to_owned).unwrap_or_default();
+            let inside = inside.map_or_default(Path::to_owned);
             (repository, inside)
         });
         let names = parts.clone().filter_map(|part| part.file_name()?.to_str());

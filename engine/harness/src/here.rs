@@ -37,7 +37,7 @@ pub fn run(
     Run {
         is_verdict: matches!(outcome.end, End::Verdict(_)),
         result: outcome::failure_from_end(outcome.end).map_or(Ok(()), Err),
-        tally: context.map(Context::tally).unwrap_or_default(),
+        tally: context.map_or_default(Context::tally),
         stats: outcome.stats,
     }
 }

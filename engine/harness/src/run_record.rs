@@ -33,7 +33,7 @@ impl FinishedRun<'_> {
     pub(crate) fn build_record(&mut self, outcome: Outcome<WorkResult>) -> Record {
         let mut stats = outcome.stats;
         let virtual_s = stats.time.saturating_sub(labrt::load::lost_time()).as_secs_f64();
-        let tally = self.context.map(Context::tally).unwrap_or_default();
+        let tally = self.context.map_or_default(Context::tally);
         let failure = self.explained_failure(outcome.end, &mut stats);
         // If the submission runs in node processes, report the busy-waiting threads of those
         // processes. All threads in this process then belong to the toolkit.
@@ -117,7 +117,7 @@ impl FinishedRun<'_> {
             history: tally.history.clone(),
             log_focus: tally.log_focus.clone(),
             situations: tally.situations.clone(),
-            leads: self.context.map(Context::leads).unwrap_or_default(),
+            leads: self.context.map_or_default(Context::leads),
             wall_s: self.start.elapsed().as_secs_f64(),
             servers: tally.servers,
             rpcs: traffic(Network::total_count),

@@ -168,7 +168,7 @@ fn unimplemented_suites() -> Vec<String> {
         let list = Command::new(std::env::current_exe()?).args(["list", "--json"]).output()?;
         serde_json::from_slice::<Catalogue>(&list.stdout).map_err(io::Error::from)
     };
-    let suites = query_catalogue().map(|catalogue| catalogue.suites).unwrap_or_default();
+    let suites = query_catalogue().map_or_default(|catalogue| catalogue.suites);
     suites.into_iter().filter(|suite| !suite.implemented).map(|suite| suite.id).collect()
 }
 

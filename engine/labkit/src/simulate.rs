@@ -65,7 +65,7 @@ fn simulate_boxed(seed: u64, submission: fn() -> Submission, test: BoxedTest) ->
             Failure { location, details, ..Failure::new(kind.into(), message) }
         }
     };
-    let tally = context.get().map(Context::tally).unwrap_or_default();
+    let tally = context.get().map_or_default(Context::tally);
     failure.step = failure.step.or(tally.step);
     failure.details.splice(..0, tally.account);
     Err(failure)

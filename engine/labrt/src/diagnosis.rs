@@ -51,5 +51,5 @@ pub fn is_submissions(location: &Location<'_>) -> bool {
 /// simulation in another process. Returns the thread steps that the [`Probe`] recorded, and the
 /// [`Clue`] if there is a new one.
 pub fn take_news() -> (Vec<ThreadStep>, Option<Clue>) {
-    context::current_sim().map(Sim::take_diagnostics).unwrap_or_default()
+    context::current_sim().map_or_default(Sim::take_diagnostics)
 }

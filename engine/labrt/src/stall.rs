@@ -22,7 +22,7 @@ pub fn set_mode(mode: StallMode) {
 
 /// Returns the mode that [`set_mode`] has set.
 pub fn mode() -> StallMode {
-    context::current_sim().map(Sim::stall_mode).unwrap_or_default()
+    context::current_sim().map_or_default(Sim::stall_mode)
 }
 
 /// Returns whether a thread can be stalled at this time. A slow call is then not the submission's
@@ -33,7 +33,7 @@ pub fn is_possible() -> bool {
 
 /// Returns the places that threads have reached, in the order in which they were first reached.
 pub fn reached_places() -> Vec<String> {
-    context::current_sim().map(Sim::reached_places).unwrap_or_default()
+    context::current_sim().map_or_default(Sim::reached_places)
 }
 
 /// Returns whether a thread has reached `place`, whose file may be the end of a path.
@@ -53,7 +53,7 @@ pub fn exempt<T>(work: impl FnOnce() -> T) -> T {
 
 /// Takes the reports that a guest simulation has not yet sent to its host.
 pub fn take_reports() -> Vec<StallReport> {
-    context::current_sim().map(Sim::take_stall_reports).unwrap_or_default()
+    context::current_sim().map_or_default(Sim::take_stall_reports)
 }
 
 /// Records a report from a guest simulation in its host.

@@ -80,7 +80,7 @@ impl Call {
 /// assert_eq!(lines.returned().unwrap()[0], "client has waited 3.0 s for the reply to an RPC");
 /// ```
 pub fn here() -> Vec<Thread> {
-    context::current_sim().map(|sim| sim.threads(None)).unwrap_or_default()
+    context::current_sim().map_or_default(|sim| sim.threads(None))
 }
 
 /// Describes what threads are waiting for at the time `now`, with one line for each cause. `worlds`

@@ -278,8 +278,7 @@ fn describe_return_time<M: Model>(history: &History<M>, operation: &Operation<M>
     operation
         .returned
         .as_ref()
-        .map(|(event, _)| history.unit.format_time(event.timestamp))
-        .unwrap_or_default()
+        .map_or_default(|(event, _)| history.unit.format_time(event.timestamp))
 }
 
 fn format_line<M: Model>(history: &History<M>, number: usize) -> String {

@@ -173,7 +173,7 @@ impl Failure {
         // Sanitize before trimming, because a colour sequence may precede the leading whitespace.
         let message = lines(&self.message);
         let mut message = message.trim().lines();
-        let first = message.next().map(sanitize_and_trim).unwrap_or_default();
+        let first = message.next().map_or_default(sanitize_and_trim);
         let details =
             message.chain(self.details.iter().flat_map(|line| line.lines())).map(sanitize_and_trim);
         Self {

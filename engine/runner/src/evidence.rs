@@ -94,6 +94,6 @@ mod tests {
         let (scratch, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         fs::write(other.path().join("secret"), "secret").unwrap();
         symlink(other.path(), scratch.path().join(KEPT_FOLDER)).unwrap();
-        assert!(Evidence::read(scratch.path()).files.is_empty());
+        assert_eq!(Evidence::read(scratch.path()).files, []);
     }
 }

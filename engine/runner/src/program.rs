@@ -140,7 +140,7 @@ impl Program {
 
     /// Returns the mechanisms with which the processes of a run isolate themselves.
     pub(crate) fn seal(&self) -> Seal {
-        self.sandbox.as_ref().map(Seal::of).unwrap_or_default()
+        self.sandbox.as_ref().map_or_default(Seal::of)
     }
 
     /// Returns the settings with which the judge starts this program as a node, which hosts the

@@ -64,3 +64,4 @@ pub mod trace;
 
 use backend::{exit, files, machine, process, signals, terminal};
 use reports::suggest;
+use shared_features as _;

@@ -330,7 +330,7 @@ fn path_in_repository(submission: Option<&str>) -> PathBuf {
     let paths = submission.map(Path::new).zip(workspace.as_deref());
     let relative_path =
         paths.and_then(|(submission, workspace)| submission.strip_prefix(workspace).ok());
-    relative_path.map(Path::to_owned).unwrap_or_default()
+    relative_path.map_or_default(Path::to_owned)
 }
 
 /// Appends `text` to the summary of the GitHub Actions step. The file is not truncated, because

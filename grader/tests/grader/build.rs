@@ -8,6 +8,7 @@ use snapbox::cmd::Command;
 use snapbox::data::Inline;
 use snapbox::str;
 
+use crate::machine::built_files;
 use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, incremental};
 
@@ -491,15 +492,10 @@ fn sandboxed_compiler_cannot_read_the_compiled_reference_solution() {
     let dir = dir_with_submission(MINIMAL_LIB);
     grader(&dir, "list --reference").assert().success();
     grader(&dir, "list -S mine").assert().success();
-    let all = dir.path("target").join(crate::profile_folder()).join("deps");
     let library = |name: &str| {
-        let mut files = crate::files(&all).into_iter();
-        let found = files.find(|file| {
-            let is_library =
-                std::path::Path::new(file).extension().is_some_and(|end| end == "rlib");
-            file.starts_with(name) && is_library
-        });
-        all.join(found.expect(name))
+        let files = built_files(&dir, &format!("{name}*.rlib"));
+        let in_cargo_folder = dir.path("target").join(crate::profile_folder()).join("build");
+        files.into_iter().find(|file| file.starts_with(&in_cargo_folder)).expect(name)
     };
     let lent = dir.path("target/grader/libraries");
     let folders = crate::files(&lent).into_iter().map(|folder| crate::files(&lent.join(folder)));

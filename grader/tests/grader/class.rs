@@ -422,7 +422,7 @@ fn class_grading_continues_when_one_report_cannot_be_written() {
 fn class_command_starts_no_grading_after_the_deadline_expires() {
     let dir = dir_with_class(&[("ann", "good")]);
     grader(&dir, "class class --deadline 0.001").assert().code(124);
-    assert!(read_journal(&dir).is_empty());
+    assert_eq!(read_journal(&dir), [] as [serde_json::Value; 0]);
     grader(&dir, "class class").assert().success();
     assert_eq!(read_journal(&dir).len(), 1);
 }

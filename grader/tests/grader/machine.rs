@@ -180,17 +180,14 @@ fn read_summary(dir: &TestDir) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn grading_works_with_a_custom_cargo_build_folder_or_layout() {
+fn grading_works_with_a_custom_cargo_build_folder() {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     grader(&dir, "run --reference")
         .env("CARGO_BUILD_BUILD_DIR", dir.path("spread"))
-        .env("RUSTC_BOOTSTRAP", "1")
-        .env("CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT", "true")
         .assert()
         .success();
-    let spread = dir.path("spread").join(profile_folder());
-    assert!(spread.join("build").is_dir() && !spread.join("deps").exists());
+    assert!(dir.path("spread").join(profile_folder()).join("build").is_dir());
 
     fs::create_dir(dir.path(".cargo")).expect("a folder");
     dir.write(".cargo/config.toml", "[build]\nbuild-dir = 'apart'\n");
@@ -200,7 +197,7 @@ fn grading_works_with_a_custom_cargo_build_folder_or_layout() {
 }
 
 /// Returns the files below the test's target folder whose names match the shell pattern `name`.
-fn built_files(dir: &TestDir, name: &str) -> Vec<PathBuf> {
+pub(crate) fn built_files(dir: &TestDir, name: &str) -> Vec<PathBuf> {
     let output = Command::new("find").arg(dir.path("target")).args(["-name", name]).output();
     let files = String::from_utf8(output.expect("find").stdout).expect("a text");
     assert!(!files.is_empty(), "no file matches {name}");
@@ -210,23 +207,18 @@ fn built_files(dir: &TestDir, name: &str) -> Vec<PathBuf> {
 #[test]
 #[ignore = "slow"]
 fn submission_builds_when_cargo_omits_metadata_from_rlib_files() {
-    for new_layout in ["false", "true"] {
-        let dir = dir_with_toolkit();
-        fs::remove_dir_all(dir.path("target")).expect("removed");
-        write_submission(&dir.path("mine"), "mine", &lib_source("good"));
-        grader(&dir, "run -S mine")
-            .env("RUSTC_BOOTSTRAP", "1")
-            .env("CARGO_UNSTABLE_BUILD_DIR_NEW_LAYOUT", new_layout)
-            // Cargo 1.99 has renamed the first setting to the second.
-            .env("CARGO_UNSTABLE_NO_EMBED_METADATA", "true")
-            .env("CARGO_UNSTABLE_EMBED_METADATA", "false")
-            .assert()
-            .success();
-        let file = &built_files(&dir, "libcontracts-*.rlib")[0];
-        let [library, metadata] =
-            ["rlib", "rmeta"].map(|kind| fs::read(file.with_extension(kind)).expect("a file"));
-        assert!(!library.windows(metadata.len()).any(|part| part == metadata));
-    }
+    let dir = dir_with_toolkit();
+    fs::remove_dir_all(dir.path("target")).expect("removed");
+    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
+    grader(&dir, "run -S mine")
+        .env("RUSTC_BOOTSTRAP", "1")
+        .env("CARGO_UNSTABLE_EMBED_METADATA", "false")
+        .assert()
+        .success();
+    let file = &built_files(&dir, "libcontracts-*.rlib")[0];
+    let [library, metadata] =
+        ["rlib", "rmeta"].map(|kind| fs::read(file.with_extension(kind)).expect("a file"));
+    assert!(!library.windows(metadata.len()).any(|part| part == metadata));
 }
 
 #[test]

@@ -261,6 +261,23 @@ error: cannot create `/proc/my-raft`: No such file or directory (os error 2) at 
 }
 
 #[test]
+fn link_command_updates_a_pinned_rust_version_only_if_it_is_too_old() {
+    let dir = TestDir::new();
+    dir.plain_grader("new raft my-raft").assert().success();
+    let toolchain = |channel: &str| format!("# Ours.\n[toolchain]\nchannel = '{channel}'\n");
+    let minimum = env!("CARGO_PKG_RUST_VERSION");
+    for (before, after) in
+        [("1.95.0", minimum), (minimum, minimum), ("1.999.0", "1.999.0"), ("stable", "stable")]
+    {
+        let file = dir.write("my-raft/rust-toolchain.toml", &toolchain(before));
+        let result = dir.plain_grader("link my-raft").assert().success();
+        let stdout = String::from_utf8_lossy(&result.get_output().stdout);
+        assert_eq!(stdout.contains("updated `rust-toolchain.toml`"), before != after, "{stdout}");
+        assert_eq!(crate::read(&file), toolchain(after));
+    }
+}
+
+#[test]
 fn link_command_repairs_a_broken_toolkit_symlink() {
     let dir = TestDir::new();
     dir.plain_grader("new raft my-raft").assert().success();

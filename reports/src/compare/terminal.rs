@@ -87,7 +87,7 @@ fn is_absent(entry: &Compared) -> bool {
 fn format_rate_change(entry: &Compared) -> String {
     let sides: Vec<String> =
         [entry.before, entry.after].into_iter().flatten().map(format_counts).collect();
-    let p_value_text = entry.p_value.map(format_p_value).unwrap_or_default();
+    let p_value_text = entry.p_value.map_or_default(format_p_value);
     format!("{}{p_value_text}", sides.join(" → "))
 }
 

@@ -143,7 +143,7 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
 /// if the class has them.
 fn score_columns(class: &Class) -> Vec<Column> {
     fn days(number: Option<u64>) -> String {
-        number.map(count).unwrap_or_default()
+        number.map_or_default(count)
     }
     let rows = &class.submissions;
     let mut columns: Vec<Column> = vec![("points", |row| row.score.points.to_string())];

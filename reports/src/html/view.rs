@@ -411,9 +411,9 @@ fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
         0 => String::new(),
         warnings => format!(", {}", plural(warnings as u64, "warning")),
     };
-    let clock = test.real_clock_note().map(|mark| format!(", {mark}")).unwrap_or_default();
+    let clock = test.real_clock_note().map_or_default(|mark| format!(", {mark}"));
     let second_opinion =
-        test.describe_second_opinion().map(|sentence| format!(". {sentence}")).unwrap_or_default();
+        test.describe_second_opinion().map_or_default(|sentence| format!(". {sentence}"));
     format!("{result}{clock}{missing}{errors}{warnings}{second_opinion}")
 }
 
@@ -480,7 +480,7 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
 }
 
 fn warning_text(Warning { message, runs, replay }: &Warning) -> String {
-    let replay = replay.as_ref().map(|command| format!("; replay: {command}")).unwrap_or_default();
+    let replay = replay.as_ref().map_or_default(|command| format!("; replay: {command}"));
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }
 

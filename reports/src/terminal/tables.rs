@@ -161,7 +161,7 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
         count(test.runs)
     };
     let failed_style = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
-    let mark = test.real_clock_note().map(|mark| format!(" ({mark})")).unwrap_or_default();
+    let mark = test.real_clock_note().map_or_default(|mark| format!(" ({mark})"));
     vec![
         runs.into(),
         count(test.passed()).into(),

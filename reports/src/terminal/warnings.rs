@@ -101,7 +101,7 @@ fn format_test_names(tests: &[&TestReport]) -> String {
     let seed = first
         .warned_seed
         .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));
-    let seed = seed.map(|seed| format!(" with seed {seed}")).unwrap_or_default();
+    let seed = seed.map_or_default(|seed| format!(" with seed {seed}"));
     match (others, &*seed) {
         ([], "") => first.id.clone(),
         ([], _) => format!("{}, for example{seed}", first.id),

@@ -144,14 +144,7 @@ type RoleState<'a> = ((RoleName, u64), Option<&'a str>);
 fn role_span(
     (server, from_us, to_us, ((role, term), name)): Span<usize, RoleState<'_>>,
 ) -> RoleSpan {
-    RoleSpan {
-        server,
-        from_us,
-        to_us,
-        role,
-        term,
-        name: name.map(sanitize_line).unwrap_or_default(),
-    }
+    RoleSpan { server, from_us, to_us, role, term, name: name.map_or_default(sanitize_line) }
 }
 
 /// Returns the server that the test action `driven` affects. If the server is unavailable after the

@@ -54,8 +54,7 @@ pub(super) fn generate_tests(
     tested_folder: &Path,
 ) -> Result<Option<GeneratedPackage>> {
     let root = package.course.as_ref().map(|course| &course.folder).or(package.root.as_ref());
-    let scripts =
-        root.map(|root| script::find_for_package(root, tested_folder)).unwrap_or_default();
+    let scripts = root.map_or_default(|root| script::find_for_package(root, tested_folder));
     let mut generated = GeneratedPackage::default();
     let mut text = "//go:build go1.25\n\npackage shell\n\nimport \"testing\"\n".to_owned();
     let mut used_names = BTreeSet::new();

@@ -144,7 +144,7 @@ pub(super) fn add_harness_imports(lab: &Lab, stage: &Path) -> io::Result<()> {
 pub(super) fn tested_package_name(lab: &Lab) -> String {
     let mut files =
         lab.files.iter().filter(|(path, _)| path.parent() == Some(Path::new(&lab.package)));
-    let name = files.next().map(|(_, file)| GoFile::read(&file.text).package).unwrap_or_default();
+    let name = files.next().map_or_default(|(_, file)| GoFile::read(&file.text).package);
     name.strip_suffix("_test").map_or(name.clone(), str::to_owned)
 }
 

@@ -93,7 +93,7 @@ impl TestSurvey {
     pub(super) fn mark_skipped(&mut self, path: &Path, reason: &str) {
         self.packages.remove(path);
         self.scripts.remove(path);
-        let relative = path.strip_prefix(&self.root).ok().filter(|suffix| *suffix != "");
+        let relative = path.strip_prefix(&self.root).ok().filter(|suffix| !suffix.is_empty());
         self.skipped.entry(reason.to_owned()).or_default().insert(relative.unwrap_or(path).into());
     }
 

@@ -134,7 +134,7 @@ impl Group {
         let (method, json) = record.request();
         let hash = request_hash(method, json);
         let sent = self.in_flight.get(&(receiver.server, hash));
-        let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
+        let mut senders = sent.map_or_default(|sent| sent.senders.clone());
         senders.extend(self.past_senders.senders_of((receiver.server, hash)));
         let is_after_crash = senders.is_empty();
         senders.extend(

@@ -48,11 +48,7 @@ impl RecordingBuilder {
     }
 
     fn standstill(&self) -> String {
-        self.review_with_trace()
-            .0
-            .standstill
-            .map(|found| found.lines.join("\n"))
-            .unwrap_or_default()
+        self.review_with_trace().0.standstill.map_or_default(|found| found.lines.join("\n"))
     }
 }
 

@@ -244,7 +244,7 @@ impl Rules {
                  time count? If not, give `submitted` in the exceptions.",
                 time::shown(&listed)
             );
-            let time = platforms.time.map(|time| time.to_string()).unwrap_or_default();
+            let time = platforms.time.map_or_default(|time| time.to_string());
             let key = format!("two times {time} {}", platforms.is_marked_late == Some(true));
             all.extend(differs.then(|| {
                 Doubt::new(Topic::Late, &key, text, "use the submission time from the class list")

@@ -247,9 +247,7 @@ impl<F: Finder> Chooser<'_, F> {
         // A commit that is too late changes the files, and nothing of the gap.
         let fact = match gap {
             Gap::Commits => entry.content(),
-            Gap::History(_) => {
-                self.history.commits.last().map(|it| it.id.clone()).unwrap_or_default()
-            }
+            Gap::History(_) => self.history.commits.last().map_or_default(|it| it.id.clone()),
             Gap::Files(why) => why.0.split(' ').nth(1).unwrap_or_default().to_owned(),
         };
         let asked = doubt(Topic::Commit, &[&entry.id, "gap", &fact], &text, if_accepted);

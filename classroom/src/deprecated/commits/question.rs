@@ -215,7 +215,7 @@ impl<F: Finder> Chooser<'_, F> {
             &*self.name(),
             "lines",
             &keys.join(" "),
-            &gone.map(|name| format!("gone {name}")).unwrap_or_default(),
+            &gone.map_or_default(|name| format!("gone {name}")),
         ];
         let mut asked = question(Topic::Commit, &facts, &text);
         let words = |line: &Line| {

@@ -272,8 +272,11 @@ extern "C" fn abort() -> ! {
 
 /// Turns an `exit` in a lab thread into a failure of the run. This applies to every exit code,
 /// because the test has not finished.
+///
+/// # Safety
+/// The requirements of `exit(3)` apply.
 #[unsafe(no_mangle)]
-extern "C" fn exit(status: c_int) -> ! {
+unsafe extern "C" fn exit(status: c_int) -> ! {
     let text = format!("called `exit` with status {status} before the test finished");
     if let Some(sim) = context::sim_in_task() {
         sim.fail(VerdictKind::Exit, &text, &Frames::capture());

@@ -170,7 +170,7 @@ fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
     while let Ok(Some(header)) = units.next() {
         let Ok(unit) = dwarf.unit(header) else { continue };
         let Some(name) = unit.name.map(to_string) else { continue };
-        let folder = unit.comp_dir.map(to_string).unwrap_or_default();
+        let folder = unit.comp_dir.map_or_default(to_string);
         let file = Path::new(&folder).join(name.split("/@/").next().unwrap_or_default());
         let Ok(mut ranges) = dwarf.unit_ranges(&unit) else { continue };
         while let Ok(Some(range)) = ranges.next() {

@@ -115,7 +115,7 @@ mod tests {
         let wait = FutexWait { address, value: 2, waiter, frames: Frames::capture() };
         let mut futexes = Futexes { waits: vec![wait] };
         let release = || word.store(0, Ordering::SeqCst);
-        assert!(futexes.poll_changed(false, release).is_empty());
+        assert_eq!(futexes.poll_changed(false, release), []);
         assert_eq!(futexes.poll_changed(true, release), [waiter]);
     }
 }

@@ -243,7 +243,7 @@ mod tests {
         table.get_mut(0).push(7);
         assert_eq!(table.remove(0), [7]);
         assert_eq!(table.add(), 0);
-        assert!(table.get(0).is_empty());
+        assert_eq!(table.get(0).len(), 0);
         assert_eq!(table.add(), 2);
     }
 }

@@ -148,7 +148,7 @@ channels! {
         let seen = COUNTED.load(Ordering::Relaxed);
         if seen != 0 || std::thread::Builder::new().spawn(count).is_ok() {
             // Wait for the thread to count, because it may have had no CPU since the last call.
-            while COUNTED.load(Ordering::Relaxed) == seen {}
+            while COUNTED.load(Ordering::Relaxed) == seen { std::hint::spin_loop() }
         }
         COUNTED.load(Ordering::Relaxed)
     };

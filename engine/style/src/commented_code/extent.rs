@@ -194,10 +194,10 @@ mod tests {
         assert_eq!(end_lines("a\nsay \u{201c}b\u{201d}\nc\n"), [1]);
         assert_eq!(end_lines("a\nservers' own\n"), [1]);
         assert_eq!(end_lines("a\nb)\nc\n"), [1]);
-        assert!(end_lines("\na\n").is_empty());
-        assert!(end_lines(&format!("{}\n", "-".repeat(40))).is_empty());
+        assert_eq!(end_lines("\na\n"), [0_usize; 0]);
+        assert_eq!(end_lines(&format!("{}\n", "-".repeat(40))), [0_usize; 0]);
         assert_eq!(end_lines(&"a\n".repeat(100)).len(), MAX_ENDS);
-        assert!(end_lines(&format!("{}\n", "(".repeat(100))).is_empty());
+        assert_eq!(end_lines(&format!("{}\n", "(".repeat(100))), [0_usize; 0]);
     }
 
     #[test]

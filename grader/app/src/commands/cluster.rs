@@ -188,7 +188,7 @@ fn check_input_path(input_path: Option<&Path>, engine: ClusterService) -> Result
 
 /// Checks that `engine` can run `command` in shards, and that it supports this number of shards.
 fn check_can_shard(engine: ClusterService, command: &[OsString], shards: u64) -> Result<()> {
-    let name = command.first().map(|name| name.to_string_lossy()).unwrap_or_default();
+    let name = command.first().map_or_default(|name| name.to_string_lossy());
     if !["run", "class", "explore", "audit"].contains(&&*name) {
         let message = format!(
             "the command `{name}` cannot be split across machines. `grader cluster` supports only \

@@ -2,6 +2,7 @@
 
 use protocol::harmless;
 
+use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop};
 use crate::lab;
@@ -11,7 +12,7 @@ use crate::scaffold::link;
 use crate::terminal::Screen;
 
 /// Creates the link from a package or a lab to the toolkit. For a package, also updates the paths
-/// in `Cargo.toml` of toolkit crates that have moved.
+/// in `Cargo.toml` of toolkit crates that have moved, and a pinned Rust version that is too old.
 pub(crate) fn link_to_toolkit(args: &LinkArgs, base: &BaseConfig) -> Result<u8> {
     if args.path.join(lab::LAB_FILE).is_file() {
         let toolkit = base.toolkit_to_link()?;
@@ -29,6 +30,12 @@ pub(crate) fn link_to_toolkit(args: &LinkArgs, base: &BaseConfig) -> Result<u8> 
         let (old, new) = (harmless::line(&old), harmless::line(&new));
         Screen::Stdout
             .print(&format!("updated a path in `Cargo.toml` from `{old}` to `{new}`\n"))?;
+    }
+    if let Some((old, new)) = link::update_pinned_rust(&package.path)? {
+        Screen::Stdout.print(&format!(
+            "updated `{TOOLCHAIN_FILE}` from Rust {old} to {new}, because Rust {old} cannot \
+             compile this toolkit\n"
+        ))?;
     }
     Ok(PASSED)
 }

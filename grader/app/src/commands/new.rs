@@ -159,10 +159,9 @@ fn toolchain_file() -> Result<File> {
         )
     })?;
     let text = format!(
-        "# The Rust version that built grader {}. With this version, grader uses its prebuilt\n# \
+        "# The Rust version that built grader. With this version, grader uses its prebuilt\n# \
          libraries and compiles only the code of this package.\n[toolchain]\nchannel = \
-         \"{version}\"\n",
-        env!("CARGO_PKG_VERSION")
+         \"{version}\"\n"
     );
     Ok(File::new(TOOLCHAIN_FILE, text))
 }

@@ -275,7 +275,7 @@ fn remember_maxima(students: &[Student], grades: &RecordedGrades, ledger: &mut L
 /// folder of a Go course. A skeleton file contains unimplemented code that students should write.
 /// Such a file replaces every student's code or conflicts with it, so all grades are uncertain.
 pub(crate) fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
-    let labs = plan.lab.go_course().map(Course::each).unwrap_or_default();
+    let labs = plan.lab.go_course().map_or_default(Course::each);
     let doubt = |(file, content): (std::path::PathBuf, String)| {
         let file = file.to_string_lossy();
         let text = format!(

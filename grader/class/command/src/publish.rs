@@ -291,7 +291,7 @@ fn submission_metadata(
     counted: Option<&Counted>,
     old_entry: Option<&JournalEntry>,
 ) -> HandedIn {
-    let mut metadata = counted.map(|counted| counted.handed_in.clone()).unwrap_or_default();
+    let mut metadata = counted.map_or_default(|counted| counted.handed_in.clone());
     let current = &member.handed_in;
     let recorded = old_entry
         .map(|entry| &entry.row.handed_in)

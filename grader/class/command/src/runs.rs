@@ -227,7 +227,7 @@ impl JobRunner<'_> {
         let publisher = Publisher { class, folders: self.folders, redactor: self.redactor };
         let mut line = None;
         for grade in grades.iter().filter(uses_result) {
-            publisher.publish(grade, Some(&entry).filter(|_| line.is_none()), journal)?;
+            publisher.publish(grade, line.is_none().then_some(&entry), journal)?;
             let Some(row_entry) = journal.grades.get(&grade.row) else { continue };
             let open_questions =
                 grade.questions.iter().filter(|question| !question.is_tentative).cloned();

@@ -106,7 +106,7 @@ fn find_arguments(row: &Row, twist: Twist, option: &str) -> String {
     let mut uploads = row.hand_ins.iter().filter(|upload| !is_from_wrong_download(upload));
     let upload = uploads.nth(usize::from(twist.option() == Some("--ignore"))).expect("two uploads");
     let offered = upload.options.iter().find(|offered| offered.arguments.starts_with(option));
-    offered.map(|offered| offered.arguments.replace('\'', "")).unwrap_or_default()
+    offered.map_or_default(|offered| offered.arguments.replace('\'', ""))
 }
 
 fn is_from_wrong_download(upload: &ListedHandIn) -> bool {

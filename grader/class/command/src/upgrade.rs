@@ -241,7 +241,7 @@ impl Conversion<'_> {
         student: Option<&Student>,
     ) -> Result<Option<Pin>> {
         let ledger = &mut self.state.ledger;
-        let fingerprint = student.map(|student| ledger.fingerprint(student)).unwrap_or_default();
+        let fingerprint = student.map_or_default(|student| ledger.fingerprint(student));
         let ledger_account = ledger.account_mut(account);
         if ledger_account.owners.is_empty() {
             ledger_account.owners.push(Owner { id: entry.row.id.clone(), listed_as: None });

@@ -443,7 +443,7 @@ fn version_line<'a>(entry: &'a JournalEntry, page: &str) -> Option<&'a str> {
 /// graded. This line is a separate paragraph, because the first paragraph must stay short: it is
 /// copied into a comment when the grades are exported to a course platform.
 fn opening_text(heading: &Heading, version: Option<&str>) -> String {
-    heading_to_text(heading) + &version.map(|line| format!("{line}\n\n")).unwrap_or_default()
+    heading_to_text(heading) + &version.map_or_default(|line| format!("{line}\n\n"))
 }
 
 /// Formats a report heading as one paragraph of plain text.

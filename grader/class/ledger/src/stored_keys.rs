@@ -67,7 +67,7 @@ impl TimeFacts<'_> {
                 format!("two dues {} {}", own.timestamp(), other.timestamp())
             }
             Self::TwoTimes { by_platform, uploaded, .. } => {
-                let uploaded = uploaded.map(|time| time.to_string()).unwrap_or_default();
+                let uploaded = uploaded.map_or_default(|time| time.to_string());
                 format!("two times {uploaded} {}", *by_platform == When::MarkedLate)
             }
             Self::NoTime => "untimed".to_owned(),

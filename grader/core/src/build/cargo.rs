@@ -278,7 +278,7 @@ impl BuildRequest<'_> {
         // Force the progress bar on, because cargo reports the total number of steps nowhere else.
         command.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         command.envs(self.toolchain.map(|name| ("RUSTUP_TOOLCHAIN", name)));
-        // Override two settings of Cargo 1.97 that a user may have made for their own packages. A
+        // Override two settings of cargo that a user may have made for their own packages. A
         // new lint must not fail this build, and `grader` reads the lock file after the build.
         command.env("CARGO_BUILD_WARNINGS", "warn");
         command.env("CARGO_RESOLVER_LOCKFILE_PATH", self.manifest.with_file_name("Cargo.lock"));
@@ -312,10 +312,7 @@ impl CargoOutput {
             Some(count.split([':', ' ']).next()?.replace('/', " of "))
         };
         self.steps_done = bars.rsplit('\r').find_map(parse_step_count).or(self.steps_done.take());
-        // Before version 1.97, cargo warns about this setting, which `grader` itself has passed.
-        if !line.contains("ignoring `resolver.lockfile-path`") {
-            self.stderr_lines.push(harmless::line(line.trim()));
-        }
+        self.stderr_lines.push(harmless::line(line.trim()));
         line.trim()
     }
 

@@ -54,7 +54,7 @@ fn describe_invalid_argument(error: &clap::Error) -> String {
 /// Returns a suffix that names the environment variable from which the invalid value came. Returns
 /// an empty string if the value did not come from a variable.
 fn env_var_suffix(error: &clap::Error) -> String {
-    let text = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
+    let text = |kind| error.get(kind).map_or_default(ToString::to_string);
     let (argument, value) = (text(ContextKind::InvalidArg), text(ContextKind::InvalidValue));
     let flag = argument.split_whitespace().next().and_then(|flag| flag.strip_prefix("--"));
     let variable = flag.map(|flag| format!("GRADER_{}", flag.to_uppercase().replace('-', "_")));
@@ -105,7 +105,7 @@ fn describe_usage_error(error: &clap::Error) -> String {
 
 /// Returns the name of the command that `error` refers to, such as `grader new`.
 fn command_name(error: &clap::Error) -> String {
-    let usage = error.get(ContextKind::Usage).map(ToString::to_string).unwrap_or_default();
+    let usage = error.get(ContextKind::Usage).map_or_default(ToString::to_string);
     // Skip the first word, which is "Usage:".
     let words = usage.split_whitespace().skip(1);
     let name: Vec<&str> = words.take_while(|word| !word.starts_with(['-', '<', '['])).collect();

@@ -117,7 +117,7 @@ impl<'a> SearchGuide<'a> {
     pub(super) fn record_result(&self, run: u64, spec: &RunSpec, result: &RunResult) {
         let extract =
             |record: &Record| (record.rpcs, record.situations.clone(), record.leads.clone());
-        let (rpcs, situations, leads) = result.record.as_ref().map(extract).unwrap_or_default();
+        let (rpcs, situations, leads) = result.record.as_ref().map_or_default(extract);
         // Variations of this run must stall at the same places, although they have other seeds.
         let history = result.record.as_ref().map_or(&[][..], |record| &record.history);
         let spec = Arc::new(spec.with_scenario(spec.scenario.with_stall_places(history)));

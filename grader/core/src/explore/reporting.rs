@@ -140,7 +140,7 @@ fn failed_run_report(origin: &RunOrigin, failed_run: &RunFailure) -> FailedRun {
         until_s: f64::from(scenario.until.0) / 1000.0,
         seed: Seed(spec.seed),
         policy: spec.policy,
-        history: record.as_ref().map(|record| record.history.clone()).unwrap_or_default(),
+        history: record.as_ref().map_or_default(|record| record.history.clone()),
         virtual_s: record.as_ref().map(|record| rounded(record.virtual_s, 6)),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
         replay: replay_command(origin, failed_run),

@@ -63,7 +63,7 @@ impl LatePenalty {
             configured_due = None;
         }
         let late = settings.rules(due_on_gradescope(&metadata, configured_due.as_ref()))?;
-        let cost = late.map(|late| late.at(metadata.submitted())).unwrap_or_default();
+        let cost = late.map_or_default(|late| late.at(metadata.submitted()));
         Ok(cost.why.map(|why| Self { fraction: cost.off, reason: why }))
     }
 

@@ -58,7 +58,7 @@ impl LimitRules {
             tests: tests.collect(),
             earlier_limits: BTreeMap::new(),
             suite_time: None,
-            file: settings.file.as_ref().map(|file| file.path.clone()).unwrap_or_default(),
+            file: settings.file.as_ref().map_or_default(|file| file.path.clone()),
         }
     }
 
@@ -78,7 +78,7 @@ impl LimitRules {
     /// an earlier session, and then the settings for the test, for its suite and for all tests.
     pub fn overrides(&self, test: &str) -> Limits {
         let suite = test.split_once('/').map_or(test, |(suite, _)| suite);
-        let suite_limits = self.suites.get(suite).map(|suite| suite.run_limits).unwrap_or_default();
+        let suite_limits = self.suites.get(suite).map_or_default(|suite| suite.run_limits);
         let test_limits = self.tests.get(test).copied().unwrap_or_default();
         let earlier = self.earlier_limits.get(test).copied().unwrap_or_default();
         self.flags.or(earlier).or(test_limits).or(suite_limits).or(self.all_tests)

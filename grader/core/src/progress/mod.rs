@@ -163,7 +163,7 @@ impl ProgressView {
                 let median_prefix = if *runs > 1 { "median " } else { "" };
                 let figures = figures.map_or_else(String::new, |f| format!(": {median_prefix}{f}"));
                 let mark = on_real_clock(clocks[*test].1, *runs);
-                let mark = mark.map(|mark| format!(" ({mark})")).unwrap_or_default();
+                let mark = mark.map_or_default(|mark| format!(" ({mark})"));
                 progress.line(&format!("{label} {id} {passed} of {runs}{mark}{figures}"));
             }
             _ => {}

@@ -250,7 +250,7 @@ fn last_output_lines(result: &RunResult) -> Vec<String> {
     if result.record.is_none() {
         return Vec::new();
     }
-    let details = result.failure().map(|failure| &failure.details[..]).unwrap_or_default();
+    let details = result.failure().map_or_default(|failure| &failure.details[..]);
     let is_reported = |line: &String| line.starts_with(PREFIX) || details.contains(line);
     let mut lines = result.log.last_lines(OUTPUT_LINES + details.len() + MAX_TRACEBACK_LINES);
     if result

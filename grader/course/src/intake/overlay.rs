@@ -151,7 +151,7 @@ pub(super) fn combine_with_starter(
     let mut package = PackageBuilder::new(student_files, &starter);
     flattened::restore_folders(&mut package.files, &[], &starter_paths[..1]);
     package.add_missing(|_, _| true);
-    let manifest = package.files.get(Path::new(NODE_MANIFEST)).map(File::text).unwrap_or_default();
+    let manifest = package.files.get(Path::new(NODE_MANIFEST)).map_or_default(File::text);
     let servers =
         ServerSpec::parse(&manifest, &folder.join(package_root), Path::new(NODE_MANIFEST)).ok();
     let (toolkit_files, files) =
@@ -230,7 +230,7 @@ pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Opti
     if root.is_some_and(|root| starter.files.keys().all(|path| root.join(path).exists())) {
         return None;
     }
-    let mut student_files = root.map(|root| read(root)).unwrap_or_default();
+    let mut student_files = root.map_or_default(|root| read(root));
     for lab in labs().filter(|_| root.is_none()) {
         student_files.extend(
             read(&lab.folder).into_iter().map(|(path, file)| (lab.inside().join(path), file)),

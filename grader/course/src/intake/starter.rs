@@ -91,9 +91,8 @@ impl Starters {
                 "the folder contains no Cargo.toml, no node.toml and no Go files".into(),
             ));
         }
-        let sources = Sources::read(folder).map_err(|errors| {
-            usage_error(errors.first().map(ToString::to_string).unwrap_or_default())
-        })?;
+        let sources = Sources::read(folder)
+            .map_err(|errors| usage_error(errors.first().map_or_default(ToString::to_string)))?;
         let mut files: TextFiles = sources.files.into_iter().collect();
         files.extend(sources.rustfmt_config.map(|text| ("rustfmt.toml".into(), text)));
         Ok(Self {

@@ -13,7 +13,7 @@ use crate::lab::Labs;
 pub(super) fn display_path(path: &Path) -> String {
     let relative =
         std::env::current_dir().ok().and_then(|current_dir| path.strip_prefix(current_dir).ok());
-    let text = relative.filter(|relative| *relative != "").unwrap_or(path).display();
+    let text = relative.filter(|relative| !relative.is_empty()).unwrap_or(path).display();
     format!("{text}{}", if path.is_dir() { "/" } else { "" })
 }
 

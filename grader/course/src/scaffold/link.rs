@@ -3,7 +3,7 @@
 //! A package refers to the crates by paths such as `toolkit/engine/contracts`. `toolkit` is a
 //! symlink to the toolkit of the locally installed grader, so the package itself is the same on all
 //! machines. If a crate has moved since the package was created, its path in `Cargo.toml` is
-//! corrected.
+//! corrected. So is a pinned Rust version that is too old for the crates.
 
 use std::fs;
 use std::io;
@@ -13,7 +13,9 @@ use std::path::Path;
 use reports::Writer;
 use toml::{Table, Value};
 
+use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::build::manifest::Manifest;
+use crate::build::packaged;
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::toolkit::{self, Toolkit};
@@ -88,9 +90,7 @@ pub fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
         let Some(new) = new_crate_path(package, old, field("package").unwrap_or(key)) else {
             continue;
         };
-        let updated = ['"', '\''].iter().fold(text.clone(), |text, quote| {
-            text.replace(&format!("{quote}{old}{quote}"), &format!("{quote}{new}{quote}"))
-        });
+        let updated = replace_string(&text, old, &new);
         if updated != text {
             text = updated;
             replacements.push((old.to_owned(), new));
@@ -101,6 +101,38 @@ pub fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
         result.map_err(exit::write_failed)?;
     }
     Ok(replacements)
+}
+
+/// Updates the Rust version in the `rust-toolchain.toml` of `package`, if that version cannot
+/// compile the toolkit. All other text is preserved. Returns the old and the new version.
+///
+/// A file that cannot be read stays as it is, because rustup explains what is wrong with it.
+pub fn update_pinned_rust(package: &Path) -> Result<Option<(String, &'static str)>> {
+    let file = package.join(TOOLCHAIN_FILE);
+    let text = files::text(&file, SETTINGS_CAP, Links::Followed).unwrap_or_default();
+    let Some(old) = pinned_version_if_too_old(&text) else { return Ok(None) };
+    let new = packaged::rust_version_to_install();
+    let text = replace_string(&text, &old, new);
+    let result = Writer::open(&file).and_then(|writer| writer.write(text.as_bytes()));
+    result.map_err(exit::write_failed)?;
+    Ok(Some((old, new)))
+}
+
+/// Returns the version in the text of a toolchain file, if the toolkit needs a later version.
+fn pinned_version_if_too_old(text: &str) -> Option<String> {
+    let numbers = |version: &str| -> Option<Vec<u32>> {
+        version.split('.').map(|number| number.parse().ok()).collect()
+    };
+    let table: Table = text.parse().ok()?;
+    let version = table.get("toolchain")?.get("channel")?.as_str()?;
+    (numbers(version)? < numbers(env!("CARGO_PKG_RUST_VERSION"))?).then(|| version.to_owned())
+}
+
+/// Replaces each TOML string `old` in `text`, with either kind of quotes.
+fn replace_string(text: &str, old: &str, new: &str) -> String {
+    ['"', '\''].iter().fold(text.to_owned(), |text, quote| {
+        text.replace(&format!("{quote}{old}{quote}"), &format!("{quote}{new}{quote}"))
+    })
 }
 
 /// Returns the new path of the toolkit's crate `name`, if the crate is no longer at the path `old`.

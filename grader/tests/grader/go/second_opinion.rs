@@ -48,7 +48,7 @@ fn dir_with_class() -> TestDir {
 fn second_opinions(report: &Value) -> Vec<String> {
     let tests = report["suites"][0]["tests"].as_array().expect("tests").iter();
     let describe = |opinion: &Value| format!("{} {}", opinion["passed"], opinion["failure"]);
-    tests.map(|test| test.get("second_opinion").map(describe).unwrap_or_default()).collect()
+    tests.map(|test| test.get("second_opinion").map_or_default(describe)).collect()
 }
 
 #[needs(seeded_go)]

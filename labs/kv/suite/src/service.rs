@@ -169,9 +169,7 @@ impl Service {
             while done.wait_timeout(PROGRESS_TIMEOUT.time()).is_none() {
                 let (number, call) = progress.lock().clone();
                 if std::mem::replace(&mut last_number, number) == number {
-                    let call = call
-                        .map(|call| kv::Kv::describe_operation(&call, None))
-                        .unwrap_or_default();
+                    let call = call.map_or_default(|call| kv::Kv::describe_operation(&call, None));
                     return Err(self.no_progress_failure(format!(
                         "client {client}'s {call} has not returned for at least {} s, although the \
                          client can reach a majority of the servers",

@@ -110,7 +110,7 @@ impl Checkers {
             Property::StateMachineSafety | Property::LeaderCompleteness
         );
         let index = violation.index.filter(|_| involves_majority);
-        let majority = index.map(|index| self.commits.majority_of(index)).unwrap_or_default();
+        let majority = index.map_or_default(|index| self.commits.majority_of(index));
         self.history.events_leading_to(violation, majority)
     }
 }

@@ -84,9 +84,7 @@ impl Checkers {
             voted_for: state.votes.get(&term).map(|vote| vote.candidate),
             held_log: state.held_log,
             leader_log_end: leadership.map(|leader| leader.log.end),
-            match_indices: leadership
-                .map(|leader| leader.match_indices.clone())
-                .unwrap_or_default(),
+            match_indices: leadership.map_or_default(|leader| leader.match_indices.clone()),
         }
     }
 

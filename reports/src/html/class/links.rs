@@ -107,7 +107,7 @@ impl LinkBuilder {
         let (Some(folder), Ok(mut target)) = (&self.folder, path.canonicalize()) else {
             return Link::new(name, None, "");
         };
-        let extension = target.extension().map(OsStr::to_ascii_lowercase).unwrap_or_default();
+        let extension = target.extension().map_or_default(OsStr::to_ascii_lowercase);
         let is_safe_to_open = target.is_dir()
             || target.is_file() && SAFE_EXTENSIONS.iter().any(|safe| extension == *safe);
         if !is_safe_to_open {

@@ -96,7 +96,7 @@ impl Debugger {
         let program = if rust_gdb.is_file() { rust_gdb } else { "gdb".into() };
         // Ignore an error in reading the sources, because the build reports it later.
         let sources = Sources::read(&package.path).ok();
-        let crate_name = sources.map(|sources| sources.manifest.crate_name).unwrap_or_default();
+        let crate_name = sources.map_or_default(|sources| sources.manifest.crate_name);
         Ok(Self::Gdb { program, crate_name })
     }
 

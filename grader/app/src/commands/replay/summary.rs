@@ -74,7 +74,7 @@ pub(super) fn preview_outcome(result: &RunResult, previous_mark: Option<Mark>) -
         |failure| format!("Without the debugger, this run fails{time}: {}", failure.headline()),
     );
     let location = result.failure().and_then(|failure| failure.location.as_ref());
-    let location = location.map(|location| format!("\n  at {location}")).unwrap_or_default();
+    let location = location.map_or_default(|location| format!("\n  at {location}"));
     let is_different =
         previous_mark.is_some_and(|mark| mark.is_same_run(result.mark()) == Some(false));
     let note = if is_different {

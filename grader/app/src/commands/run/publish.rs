@@ -141,7 +141,7 @@ pub(super) fn format_heading(
     let tests: usize = suites.map(|suite| suite.tests.len()).sum();
     let clock = clocks(session.tests.iter().map(|test| test.clock), session_info.clock);
     let isolation = session_info.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
-    let isolation = isolation.map(|mode| format!(", isolation {mode}")).unwrap_or_default();
+    let isolation = isolation.map_or_default(|mode| format!(", isolation {mode}"));
     let shard = match session.shard {
         Shard::ALL => String::new(),
         shard => {

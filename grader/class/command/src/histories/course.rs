@@ -104,8 +104,7 @@ impl Course {
                 );
             }
             if student.timed_upload.is_some() || student.manual_points.is_some() {
-                let time =
-                    student.timed_upload.map(|work| self.upload_time(&work)).unwrap_or_default();
+                let time = student.timed_upload.map_or_default(|work| self.upload_time(&work));
                 let points = student.manual_points.map(|(_, points)| points.to_string());
                 let _ = writeln!(
                     exceptions,
@@ -152,7 +151,7 @@ impl Course {
             self.students.iter().enumerate().filter(|(_, student)| student.is_enrolled)
         {
             let (id, name) = (self.platform_id(index), NAMES[index]);
-            let grade = |lab| student.grades.get(&lab).map(f64::to_string).unwrap_or_default();
+            let grade = |lab| student.grades.get(&lab).map_or_default(f64::to_string);
             let _ = if self.platform == Platform::Moodle {
                 let status = match student.uploads.last().map(|work| work.days_late) {
                     None => "No submission",

@@ -29,7 +29,7 @@ pub(super) struct ExpectedMemory {
 /// The key is the description of the last possible answer, so it stays the same if the question's
 /// ID changes.
 fn question_kind(question: &Question) -> String {
-    question.answers.last().map(|answer| answer.meaning.clone()).unwrap_or_default()
+    question.answers.last().map_or_default(|answer| answer.meaning.clone())
 }
 
 fn questions(class: &Class) -> impl Iterator<Item = (&Row, &Question)> {

@@ -61,7 +61,7 @@ impl CanvasCourse {
         let mut text = format!("Student,ID,SIS User ID,Section,Lab 3 (802){heading}\n");
         let _ = writeln!(text, "    Points Possible,,,,{maximum}");
         for (index, name) in NAMES[..self.student_count].iter().enumerate() {
-            let group = groups.get(index).map(|group| format!(",{group}")).unwrap_or_default();
+            let group = groups.get(index).map_or_default(|group| format!(",{group}"));
             let _ = writeln!(text, "\"{name}\",{},{},A,{group}", 101 + index, 102 + index);
         }
         self.write("gradebook.csv", &text);

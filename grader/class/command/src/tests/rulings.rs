@@ -78,7 +78,7 @@ fn preview_with_the_no_run_flag_does_not_change_the_stored_state() {
     let before = stored();
     course.download(WRONG);
     assert_eq!(course.grade("--no-run").expect("a preview"), CLASS_UNFINISHED);
-    assert!(stored() == before);
+    assert_eq!(stored(), before);
     course.download(RIGHT);
     assert_eq!(course.points(""), [2.0, 1.0]);
 }

@@ -176,7 +176,7 @@ impl Download {
                 |index: usize| table.rows.iter().map(move |row| lookup::key(&row.cells[index]));
             table.identifying().flat_map(column).filter(|key| !key.is_empty()).collect()
         };
-        let listed_keys = hints.list.table.map(id_keys).unwrap_or_default();
+        let listed_keys = hints.list.table.map_or_default(id_keys);
         for pattern in hints.pattern.map_or(presets(), std::slice::from_ref) {
             let names = pattern.parse_names(&raw_names, &listed_keys);
             // Use a preset pattern only if it matches at least a third of the names. A single match
@@ -206,8 +206,7 @@ impl Download {
         finder: &impl Finder,
         hints: &DownloadHints<'_>,
     ) -> Result<()> {
-        let groups =
-            hints.list.table.map(|table| table.groups(lookup::letters_key)).unwrap_or_default();
+        let groups = hints.list.table.map_or_default(|table| table.groups(lookup::letters_key));
         let (mut upload_indices, mut group_uploads) = (BTreeMap::new(), BTreeMap::new());
         for (item, name) in items {
             let is_known = name.is_some() || items::indexed_folder_number(&item.name()).is_some();

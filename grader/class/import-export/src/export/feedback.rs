@@ -295,7 +295,7 @@ impl<'a> FeedbackRouter<'a> {
                         from the tests");
         }
         let page = if members.len() > 1 || is_shared(row) { GROUP_PAGE } else { OWN_PAGE };
-        let shown_as = Some(&*origin.file_name).filter(|_| self.importer.renames_feedback);
+        let shown_as = self.importer.renames_feedback.then_some(&*origin.file_name);
         Ok(Delivery { prefix: prefix?, row, page, shown_as })
     }
 }

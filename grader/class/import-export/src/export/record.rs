@@ -336,7 +336,7 @@ fn is_same_grade(first: &str, second: &str) -> bool {
 /// file is for a different grade column than `sheet`. This is needed because version 1.0 of the
 /// grader stored no other record of its exports.
 fn grades_in_exported_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> GradesById {
-    let file = Some(facts.out_folder.join(importer.file())).filter(|_| facts.out_folder.is_dir());
+    let file = facts.out_folder.is_dir().then(|| facts.out_folder.join(importer.file()));
     let bytes = file.and_then(|file| files::bytes(&file, MAX_LIST_BYTES, Links::Followed).ok());
     let text = files::decoded(&bytes.unwrap_or_default()).0;
     let mut reader = csv::Reader::from_reader(text.as_bytes());

@@ -54,7 +54,7 @@ pub(crate) fn group_files<'a>(untested: &[&'a Untested]) -> Vec<AlternativeVersi
         let folder = folders.find(|(ancestor, other)| {
             ancestor == other || ancestor.file_name() != other.file_name()
         });
-        let folder = folder.map(|(ancestor, _)| ancestor.to_owned()).unwrap_or_default();
+        let folder = folder.map_or_default(|(ancestor, _)| ancestor.to_owned());
         let addition = file_name(&file.path).replacen(&file_stem(tested), "", 1);
         let mut key = (folder, addition);
         if versions.get(&key).is_some_and(|others| others.iter().any(|(_, path)| *path == tested)) {

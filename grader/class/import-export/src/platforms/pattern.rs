@@ -286,7 +286,7 @@ mod tests {
         };
         let results =
             pattern.parse::<NamePattern>().expect(pattern).parse_names(&names, &BTreeSet::new());
-        results.into_iter().map(|parsed| parsed.map(format_name).unwrap_or_default()).collect()
+        results.into_iter().map(|parsed| parsed.map_or_default(format_name)).collect()
     }
 
     #[test]

@@ -80,7 +80,7 @@ impl<'a> UploadsByPath<'a> {
             _ => Upload::named(name.into(), real.clone().unwrap_or(path.clone())),
         };
         upload.handed_in =
-            self.containing(path).map(|index| uploads[index].handed_in.clone()).unwrap_or_default();
+            self.containing(path).map_or_default(|index| uploads[index].handed_in.clone());
         (upload, real.unwrap_or(folder.clone()))
     }
 }

@@ -168,7 +168,7 @@ impl Matches {
             authors.iter().map(|author| author_key(author).into_iter().collect()).collect();
         let pass = |index: usize| {
             let row_key = |row: &Row| {
-                let login = row.cells[index].split('@').next().map(key).unwrap_or_default();
+                let login = row.cells[index].split('@').next().map_or_default(key);
                 let names = name_keys(&table.name(row).unwrap_or_default());
                 Name::new("", names.iter().map(|name| format!("{login} {name}")).collect())
             };

@@ -141,5 +141,5 @@ fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
         parts.sort_by_key(|part| usize::MAX - part.len());
         parts
     };
-    full_names.iter().map(|name| name.as_ref().map(shorter).unwrap_or_default()).collect()
+    full_names.iter().map(|name| name.as_ref().map_or_default(shorter)).collect()
 }

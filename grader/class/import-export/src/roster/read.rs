@@ -45,7 +45,7 @@ impl<F: Finder> RosterReader<'_, F> {
     /// Reads the download and matches its uploads with the students on `list`.
     pub fn read(&self, list: Option<&List>) -> Result<Roster> {
         let ids = |list: &List| list.table.rows.iter().filter_map(|row| list.id(row)).collect();
-        let user_ids = list.map(ids).unwrap_or_default();
+        let user_ids = list.map_or_default(ids);
         let list_hints = platform::ListHints { user_ids, table: list.map(|list| &list.table) };
         let hints = DownloadHints {
             course_paths: self.course_paths,

@@ -101,7 +101,7 @@ impl Table {
             ));
         }
         let body = rows.split_off(top + 1);
-        let headings = rows.pop().map(|row| row.cells).unwrap_or_default();
+        let headings = rows.pop().map_or_default(|row| row.cells);
         let mut table = Self { remarks, ..Self::default() };
         table.fill(&headings, body, rows.iter().map(|row| row.line).collect())?;
         Ok(table)

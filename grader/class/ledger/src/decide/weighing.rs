@@ -72,7 +72,7 @@ fn explained_adjustment(row: &RowContext<'_>, outcome: &Outcome<'_>) -> Adjustme
     let Some(counted) = outcome.counted.as_ref().filter(is_timed) else {
         return adjustment.explained(None, row.exception);
     };
-    let platform = counted.handed_in.platform.map(|name| name.to_string()).unwrap_or_default();
+    let platform = counted.handed_in.platform.map_or_default(|name| name.to_string());
     let timing = Timing {
         deadline: outcome.deadline,
         when: counted.when,

@@ -33,7 +33,7 @@ impl CommonLoss {
     pub(crate) fn doubt(self, row: &str, digest: &str) -> Doubt {
         let key = self.key();
         let due = self.due.filter(|_| matches!(self.loss, Loss::Absent | Loss::Late));
-        let due = due.map(|due| due.to_string()).unwrap_or_default();
+        let due = due.map_or_default(|due| due.to_string());
         let text = self.text();
         Doubt::new(Topic::Class, &[key, &format!("{row} {digest}"), &due], &text)
             .with_accept("give-zero", "yes, give 0 points to all of these students")

@@ -85,8 +85,8 @@ impl TimedUpload<'_> {
     /// releases used for it, so that stored answers still apply.
     fn doubt(self, topic: Topic, facts: &TimeFacts<'_>, text: &str) -> Doubt {
         let Self { row, digest, .. } = self;
-        let due = self.due.map(|due| due.to_string()).unwrap_or_default();
-        let stated = self.stated_time.map(|time| time.to_string()).unwrap_or_default();
+        let due = self.due.map_or_default(|due| due.to_string());
+        let stated = self.stated_time.map_or_default(|time| time.to_string());
         let key = facts.key();
         // Leave the times out of the ID of a question about a draft. The instructor's answer then
         // stays valid if the deadline or the submission time changes.
@@ -283,7 +283,7 @@ impl TimedUpload<'_> {
              pass Canvas's report on late assignments with `--late-report`, or enter the real \
              times in the column `submitted` of the `--exceptions` file."
         );
-        let due = self.due.map(|due| due.to_string()).unwrap_or_default();
+        let due = self.due.map_or_default(|due| due.to_string());
         let doubt = Doubt::new(Topic::Late, &["marked", student, self.digest, &due], &text);
         arrival(doubt, name, if_accepted)
             .shared_as(&["marked", platform, &is_late.to_string()], &text)

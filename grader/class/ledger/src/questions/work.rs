@@ -85,7 +85,7 @@ pub(crate) fn upload_is_gone(
     let text = format!("The download no longer contains the student's submission.{score} {ADVICE}");
     let for_many =
         format!("The download no longer contains the submissions of {{}} students. {ADVICE}");
-    let due = due.map(|due| due.to_string()).unwrap_or_default();
+    let due = due.map_or_default(|due| due.to_string());
     TypedDoubt::new(Doubt::new(Topic::Class, &[&format!("{row} {digest} "), &due], &text))
         .with_possibility(MissingUpload::Deleted, Role::IfDifferent)
         .with_possibility(MissingUpload::Replaced, Role::IfBetter)

@@ -120,7 +120,7 @@ fn reachable(class: &Class<'_>, grade: &Grade, answer: &Answer, more: usize) -> 
     let points = grade.points.expect("all is run");
     let mut all = BTreeSet::from([(points.to_bits(), grade.adjustment.cost.grace_days)]);
     let next = grade.questions.iter().find(|question| more > 0 && !is_about_settings(question));
-    for answer in next.map(|question| class.answers(grade, question)).unwrap_or_default() {
+    for answer in next.map_or_default(|question| class.answers(grade, question)) {
         all.extend(reachable(&class, grade, &answer, more - 1));
     }
     all

@@ -54,7 +54,7 @@ fn rustc_version() -> Option<&'static str> {
     VERSION.get_or_init(read).as_deref()
 }
 
-/// Returns the Rust version that built the release archive, in rustup's format: `1.95.0`.
+/// Returns the Rust version that built the release archive, in rustup's format: `1.100.1`.
 pub fn rust_version() -> Option<&'static str> {
     rustc_version()?.split(' ').nth(1)
 }

@@ -155,7 +155,7 @@ impl App {
     /// Returns the name that selects this application on the command line.
     pub(crate) fn name(self) -> String {
         let value = self.to_possible_value();
-        value.map(|value| value.get_name().to_owned()).unwrap_or_default()
+        value.map_or_default(|value| value.get_name().to_owned())
     }
 }
 

@@ -102,9 +102,9 @@ impl Worker {
         let text =
             String::from_utf8_lossy(if read_result.is_ok() { &text } else { b"" }).into_owned();
         let last_line = text.lines().rev().map(str::trim).find(|line| !line.is_empty());
-        let suffix = last_line
-            .map(|line| format!(". That worker's last line on standard error was: {line}"))
-            .unwrap_or_default();
+        let suffix = last_line.map_or_default(|line| {
+            format!(". That worker's last line on standard error was: {line}")
+        });
         CommandError::failed(format!(
             "the worker processes keep exiting, and the job makes no progress. The last worker's \
              result was `{status}`{suffix}"

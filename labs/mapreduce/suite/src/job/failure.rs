@@ -39,7 +39,7 @@ impl TestJob<'_> {
     ) -> Failure {
         let observed = self.observe();
         let diagnosis = diagnosis::find_cause(&observed, comparison);
-        let differences = comparison.map(Comparison::describe).unwrap_or_default();
+        let differences = comparison.map_or_default(Comparison::describe);
         self.build_failure(symptom, diagnosis.unwrap_or_default(), differences)
     }
 

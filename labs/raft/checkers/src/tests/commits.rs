@@ -58,8 +58,8 @@ fn checker_rejects_a_leader_that_lacks_a_committed_entry() {
     cluster.deliver(1, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     // Clear what the checkers know about each server's log, so that they cannot check the logs of
     // the voters.
-    for server in 0..3 {
-        cluster.0.servers[server].held_log = HeldLog::default();
+    for server in &mut cluster.0.servers[..3] {
+        server.held_log = HeldLog::default();
     }
     assert_violation(
         cluster.elect(1, 2, 2, position(1, 1)),

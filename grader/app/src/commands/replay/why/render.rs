@@ -268,7 +268,7 @@ impl SearchFindings<'_> {
         let first = self.line_index_at(self.window_start(jump)).checked_sub(LOG_MARGIN_LINES);
         let from = seconds(first.map_or(0, |first| self.log[first].at_ns));
         let last = self.log.get(self.line_index_at(jump.to_ns) + LOG_MARGIN_LINES);
-        let to = last.map(|last| format!(" --to {:.6}", seconds(last.at_ns))).unwrap_or_default();
+        let to = last.map_or_default(|last| format!(" --to {:.6}", seconds(last.at_ns)));
         self.command_line("log", &format!("--log --from {from:.6}{to}"))
     }
 

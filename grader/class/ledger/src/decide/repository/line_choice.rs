@@ -261,7 +261,7 @@ impl<'l, 'a> Standing<'l, 'a> {
         repository: &Repository<'_>,
         merged_branch: Option<&str>,
     ) -> BranchAnswer {
-        let mut offered = self.answer.map(|answer| answer.offered.clone()).unwrap_or_default();
+        let mut offered = self.answer.map_or_default(|answer| answer.offered.clone());
         for line in self.lines {
             offered.extend(line.digests.iter().cloned());
             if line.is_gone {

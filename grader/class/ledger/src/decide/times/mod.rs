@@ -155,7 +155,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
         let doubt = match upload.when {
             When::MarkedLate if late.has_cost() || is_late => {
                 let platform = upload.hand_in.handed_in.platform;
-                let platform = platform.map(|name| name.to_string()).unwrap_or_default();
+                let platform = platform.map_or_default(|name| name.to_string());
                 timed.is_marked_late(&row.student.id, &platform, is_late)
             }
             // A platform's list has a time for every upload, unless the list is outdated.
