@@ -143,10 +143,10 @@ impl CompileError {
                     }
                     count => format!("{first} (and {} more)", count - 1),
                 };
-                // Add a hint to a "No such file" error, because the file may exist in the student's
+                // Add a hint if a file is missing, because the file may exist in the student's
                 // folder. Only `.rs` files are copied from there for the build.
-                let is_missing_file =
-                    first.starts_with("couldn't read") && first.contains("No such file");
+                let is_missing_file = first.starts_with("couldn't find file")
+                    || (first.starts_with("couldn't read") && first.contains("No such file"));
                 let hint = ". Only the package's `.rs` files are copied for the build. Move the \
                             content of the missing file into a `.rs` file";
                 (summary + if is_missing_file { hint } else { "" }, diagnosis.rendered())

@@ -336,7 +336,8 @@ fn submission_cannot_include_a_module_from_outside_the_package() {
         "#[path = \"../../toolkit/harness/src/lib.rs\"] mod stolen;\n{MINIMAL_LIB}"
     ));
     let stderr = build_error(&dir);
-    assert!(stderr.contains("couldn't read"), "{stderr}");
+    assert!(stderr.contains("couldn't find file"), "{stderr}");
+    assert!(stderr.contains("Only the package's `.rs` files are copied for the build"), "{stderr}");
 }
 
 #[test]

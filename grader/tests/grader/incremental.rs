@@ -2,7 +2,7 @@
 //! keeps the compiler's cache between edits.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use confine::files::Links;
 use confine::walk::Walk;
@@ -47,12 +47,16 @@ fn find_build_files(dir: &TestDir, suffix: &str) -> Vec<PathBuf> {
     paths.filter(|path| path.to_string_lossy().ends_with(suffix)).collect()
 }
 
-/// Returns `true` if a build reused an object file of an earlier build. A reused file has more than
-/// one hard link.
+/// Returns `true` if a build reused an object file of an earlier build. A reused file is older than
+/// the lock file that rustc creates next to the folder of each session.
 pub(crate) fn has_reused_objects(dir: &TestDir) -> bool {
-    use std::os::unix::fs::MetadataExt;
-
-    find_build_files(dir, ".o").iter().any(|unit| unit.metadata().expect("a file").nlink() > 1)
+    let modified = |file: &Path| file.metadata().and_then(|data| data.modified()).expect("a time");
+    let objects = find_build_files(dir, ".o");
+    find_build_files(dir, ".lock").iter().any(|lock| {
+        let session = lock.with_extension("").display().to_string();
+        let is_in_session = |object: &&PathBuf| object.to_string_lossy().starts_with(&session);
+        objects.iter().filter(is_in_session).any(|object| modified(object) < modified(lock))
+    })
 }
 
 #[test]
