@@ -493,26 +493,25 @@ fn sandboxed_compiler_cannot_read_the_compiled_reference_solution() {
     let dir = dir_with_submission(MINIMAL_LIB);
     grader(&dir, "list --reference").assert().success();
     grader(&dir, "list -S mine").assert().success();
-    let library = |name: &str| {
-        let files = built_files(&dir, &format!("{name}*.rlib"));
-        let in_cargo_folder = dir.path("target").join(crate::profile_folder()).join("build");
-        files.into_iter().find(|file| file.starts_with(&in_cargo_folder)).expect(name)
-    };
+    // The submission's compiler gets a folder with only `contracts`. The other folders are for
+    // linking. Their copies of the secret libraries must be as unreadable as cargo's originals.
     let lent = dir.path("target/grader/libraries");
-    let folders = crate::files(&lent).into_iter().map(|folder| crate::files(&lent.join(folder)));
-    let names = folders.flatten().collect::<Vec<_>>();
-    assert!(
-        names.len() == 2 && names.iter().all(|name| name.starts_with("libcontracts-")),
-        "{names:?}"
-    );
+    let folders: Vec<_> =
+        crate::files(&lent).into_iter().map(|folder| crate::files(&lent.join(folder))).collect();
+    let has_only_contracts = |names: &Vec<String>| {
+        names.len() == 2 && names.iter().all(|name| name.starts_with("libcontracts-"))
+    };
+    assert!(folders.iter().any(has_only_contracts), "{folders:?}");
+    let mut secrets =
+        ["libreference-*.rlib", "libharness-*.rlib"].map(|name| built_files(&dir, name)).concat();
 
     let includes = |file: &std::path::Path| {
         let text = format!("pub const STOLEN: &[u8] = include_bytes!({file:?});\n{MINIMAL_LIB}");
         fs::write(dir.path("mine/src/lib.rs"), text).expect("written");
     };
     let pinned = dir.path("target/grader/pinned");
-    let judge = pinned.join(&crate::files(&pinned)[0]).join("judge");
-    for secret in [library("libreference-"), library("libharness-"), judge] {
+    secrets.push(pinned.join(&crate::files(&pinned)[0]).join("judge"));
+    for secret in secrets {
         includes(&secret);
         // Check that the `include_bytes!` succeeds without the sandbox, so that only the sandbox
         // can cause the failure below.

@@ -61,8 +61,8 @@ fn link_into(parent: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf
     Ok(folder)
 }
 
-/// Returns a folder that contains all `files`. If cargo has spread the files over several folders,
-/// such as one per package or platform, they are linked into a single folder below `cache_root`.
+/// Returns a folder that contains all `files`. If the files are spread over several folders, as
+/// cargo's output is, they are linked into a single folder below `cache_root`.
 ///
 /// # Errors
 /// Fails if that folder cannot be created or filled.
