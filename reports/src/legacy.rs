@@ -47,7 +47,7 @@ pub(crate) fn infer_subject(note: &str, report: &Report) -> Subject {
 /// This function recognizes the current wording of the notes as well as the old wording, because
 /// callers of `remarks::on_files` also pass notes from this version.
 pub(crate) fn file_notes<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
+    let notes = lines.map(|line| line.trim_prefix("note: "));
     let prefixes = [FILE_NOTE_PREFIXES, [REPLACED, LEFT_OUT]].concat();
     let notes = notes.filter(|note| prefixes.iter().any(|prefix| note.starts_with(prefix)));
     notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()

@@ -220,7 +220,7 @@ impl Stop {
 /// Appends `sentence` to `text` as a new sentence. Adds a period after `text` unless it already has
 /// one, and capitalizes the first letter of `sentence`.
 pub(crate) fn append_sentence(text: &str, sentence: &str) -> String {
-    let text = text.strip_suffix('.').unwrap_or(text);
+    let text = text.trim_suffix('.');
     let mut letters = sentence.chars();
     let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
     format!("{text}. {first}{}", letters.as_str())

@@ -148,7 +148,7 @@ fn spawn_line_reader(
         let mut bytes = Vec::new();
         while matches!(pipe.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes), Ok(1..)) {
             let text = String::from_utf8_lossy(&bytes);
-            let text = text.strip_suffix('\n').unwrap_or(&text).to_owned();
+            let text = text.trim_suffix('\n').to_owned();
             if sender.send(wrap_line(text)).is_err() {
                 break;
             }

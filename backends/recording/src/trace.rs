@@ -411,7 +411,7 @@ impl<'a> TraceWriter<'a> {
 
 /// Returns the network mode that the network method with the name `method` sets, if any.
 fn network_mode(method: &str) -> Option<NetworkMode> {
-    match method.strip_prefix("Set").unwrap_or(method) {
+    match method.trim_prefix("Set") {
         "Reliable" => Some(NetworkMode::Reliable),
         "LongDelays" | "LongTimeout" => Some(NetworkMode::LongDelays),
         "LongReordering" => Some(NetworkMode::LongReordering),

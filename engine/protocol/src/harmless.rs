@@ -227,9 +227,9 @@ fn is_plain_byte(byte: u8) -> bool {
 /// and whether it had a line ending.
 fn for_each_line(text: &str, mut callback: impl FnMut(&str, bool)) {
     for part in text.split_inclusive('\n') {
-        let line = part.strip_suffix('\n').unwrap_or(part);
+        let line = part.trim_suffix('\n');
         let has_newline = line.len() < part.len();
-        let line = if has_newline { line.strip_suffix('\r').unwrap_or(line) } else { line };
+        let line = if has_newline { line.trim_suffix('\r') } else { line };
         callback(line, has_newline);
     }
 }

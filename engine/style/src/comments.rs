@@ -98,8 +98,8 @@ fn comment_from_token(
 /// Returns the lines of a block comment, without the delimiters and without a decorative `*` at the
 /// start of each line.
 fn block_comment_lines(text: &str) -> Vec<String> {
-    let text = text.strip_prefix("/*").unwrap_or(text);
-    let text = text.strip_suffix("*/").unwrap_or(text);
+    let text = text.trim_prefix("/*");
+    let text = text.trim_suffix("*/");
     let mut lines: Vec<String> = text.lines().map(|line| line.trim_end().to_owned()).collect();
     let mut later_lines = lines.iter().skip(1).filter(|line| !line.trim().is_empty()).peekable();
     let has_star_column =

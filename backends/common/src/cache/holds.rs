@@ -202,7 +202,7 @@ pub(super) fn lock_path(entry: &Path) -> PathBuf {
 fn split_at_root(entry: &Path) -> (&Path, &Path) {
     let root = entry.ancestors().skip(1).take(2).find(|folder| folder.ends_with(ROOT_NAME));
     let root = root.or(entry.parent()).unwrap_or(entry);
-    (root, entry.strip_prefix(root).unwrap_or(entry))
+    (root, entry.trim_prefix(root))
 }
 
 fn open_lock(path: &Path) -> io::Result<File> {

@@ -112,10 +112,7 @@ impl GoBuilder<'_> {
         }
         let vendor = Path::new(&lab.module_path).join(STAGED_VENDOR_FOLDER);
         for (package, sources) in packages {
-            cgo.add_if_uses_cgo(
-                &package.strip_prefix(&vendor).unwrap_or(package).to_string_lossy(),
-                &sources,
-            );
+            cgo.add_if_uses_cgo(&package.trim_prefix(&vendor).to_string_lossy(), &sources);
         }
         Ok(cgo)
     }

@@ -195,7 +195,7 @@ impl Lab {
     /// Converts the import path of a file or a folder to a path relative to the module's root in
     /// the build folder.
     pub(super) fn staged_path<'a>(&self, path: &'a Path) -> &'a Path {
-        path.strip_prefix(&self.module_path).unwrap_or(path)
+        path.trim_prefix(&self.module_path)
     }
 
     /// Returns whether `file` belongs to a separate program, which does not run in the test

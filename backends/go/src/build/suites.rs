@@ -41,8 +41,8 @@ pub(super) fn create_catalogue(
             None if suffix.is_empty() => ("go".to_owned(), "the package's tests".to_owned()),
             None => (suffix.to_lowercase(), format!("tests {suffix}")),
         };
-        let short_name = function.strip_prefix("Test").unwrap_or(function);
-        let short_name = short_name.strip_suffix(suffix).unwrap_or(short_name).trim_matches('_');
+        let short_name = function.trim_prefix("Test");
+        let short_name = short_name.trim_suffix(suffix).trim_matches('_');
         let short_name = word_boundary.replace_all(short_name, "$1$3-$2$4").to_lowercase();
         let mut id =
             format!("{suite}/{}", if short_name.is_empty() { "test" } else { &short_name });

@@ -46,7 +46,7 @@ impl Release {
 
     /// Returns the supported release that matches `name`, such as `1.25`, `1.25.5` or `go1.25.5`.
     pub(super) fn from_name(name: &str) -> Option<&'static Self> {
-        let name = name.strip_prefix("go").unwrap_or(name);
+        let name = name.trim_prefix("go");
         RELEASES.iter().find(|release| {
             name == release.version || name == format!("1.{}", release.minor_version())
         })

@@ -53,7 +53,7 @@ fn is_built_if(file: &Path, text: &str, is_set: TagPredicate) -> bool {
 /// Returns whether the system and architecture suffixes of a file `stem`, such as
 /// `disk_windows_amd64_test`, match this machine. A stem without such suffixes always matches.
 fn suffixes_match_host(stem: &str) -> bool {
-    let mut parts: Vec<_> = stem.strip_suffix("_test").unwrap_or(stem).split('_').skip(1).collect();
+    let mut parts: Vec<_> = stem.trim_suffix("_test").split('_').skip(1).collect();
     [ARCHITECTURES, SYSTEMS].iter().all(|names| {
         parts.pop_if(|part| names.split(' ').any(|name| name == *part)).is_none_or(is_set)
     })

@@ -47,7 +47,7 @@ pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Fou
         );
     }
     let is_searched = |subfolder: &PathBuf| {
-        let mut parts = subfolder.strip_prefix(folder).unwrap_or(subfolder).iter();
+        let mut parts = subfolder.trim_prefix(folder).iter();
         !parts.any(|part| SKIPPED_FOLDERS.iter().any(|name| part == *name))
     };
     let labs = course.each();

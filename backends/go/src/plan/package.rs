@@ -113,7 +113,7 @@ impl GoPackage {
                 is_further: true,
                 ..Self::with_detected_root(folder.components().collect())
             };
-            let relative_paths = [lab.inside(), folder.strip_prefix(top).unwrap_or(folder).into()];
+            let relative_paths = [lab.inside(), folder.trim_prefix(top).into()];
             if main_labs.iter().any(|main_lab| relative_paths.contains(&main_lab.inside())) {
                 survey.mark_skipped(
                     folder,

@@ -35,7 +35,7 @@ impl TestSurvey {
         let mut survey = Self { root: top.to_owned(), ..Self::default() };
         let (mut pending, mut searched_count) = (VecDeque::from([top.to_owned()]), 0);
         while let Some(folder) = pending.pop_front() {
-            let relative = folder.strip_prefix(top).unwrap_or(&folder);
+            let relative = folder.trim_prefix(top);
             searched_count += 1;
             if searched_count > MAX_FOLDERS {
                 survey.mark_skipped(

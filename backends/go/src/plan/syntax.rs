@@ -324,7 +324,7 @@ impl<'a> DeclarationParser<'a> {
             end = token.start + token.text.len();
         }
         let comment = last_comment(last).to_lowercase();
-        comment.strip_prefix("unordered ").unwrap_or(&comment).starts_with("output:")
+        comment.trim_prefix("unordered ").starts_with("output:")
     }
 
     /// Calls `parse` for each item after `import`, `const`, `type` or `var`. The declaration has
@@ -348,7 +348,7 @@ impl<'a> DeclarationParser<'a> {
         let path = self.rest.iter().take(2).find(|token| token.kind == TokenKind::StringLiteral);
         self.file.imports.extend(path.map(|path| {
             let (quote, text) = path.text.split_at(1);
-            let text = text.strip_suffix(quote).unwrap_or(text);
+            let text = text.trim_suffix(quote);
             let start = path.start + 1;
             Name { text: text.to_owned(), line: path.line, byte_range: start..start + text.len() }
         }));

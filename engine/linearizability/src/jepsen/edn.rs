@@ -56,7 +56,7 @@ impl<'a> EdnParser<'a> {
                 }
                 word => match word.trim_end_matches('N').parse::<i64>() {
                     Ok(number) => number.into(),
-                    Err(_) => word.strip_prefix(':').unwrap_or(word).into(),
+                    Err(_) => word.trim_prefix(':').into(),
                 },
             })
         }

@@ -146,7 +146,7 @@ impl fmt::Display for Step<'_> {
 impl<'a> Step<'a> {
     /// Parses the text of a `Step` event.
     pub fn read(text: &'a str) -> Self {
-        Self(text.strip_prefix("step ").unwrap_or(text))
+        Self(text.trim_prefix("step "))
     }
 }
 

@@ -90,7 +90,7 @@ impl<'a> PartParser<'a> {
     fn parse_duration_up_to(&mut self, max: Millis, example: &str) -> Result<Millis, ParseError> {
         let expected = format!("{EXPECTED_SECONDS}, such as `{example}` (the maximum is {max} s)");
         let word = self.next_word(&expected)?;
-        let time = parse_seconds(word.strip_suffix('s').unwrap_or(word));
+        let time = parse_seconds(word.trim_suffix('s'));
         time.filter(|time| *time <= max).ok_or_else(|| self.invalid_word(word, &expected))
     }
 

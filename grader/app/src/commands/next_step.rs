@@ -60,7 +60,7 @@ pub(super) fn suggest_go_exploration(
     let is_explored = report.suites.iter().any(|suite| suite.id == explore_suite.id);
     let has_raft = report.tests().any(|test| !test.properties.is_empty());
     let current_dir = std::env::current_dir().unwrap_or_default();
-    let folder = folder.strip_prefix(current_dir).unwrap_or(folder).as_os_str();
+    let folder = folder.trim_prefix(current_dir).as_os_str();
     let folder_args = ["-S".as_ref(), folder].into_iter().filter(|_| !folder.is_empty());
     let command =
         replay::line(["grader", "explore"].map(OsStr::new).into_iter().chain(folder_args));

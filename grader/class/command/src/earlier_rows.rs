@@ -200,7 +200,7 @@ fn student_keys(
     let mut loose_keys = BTreeSet::new();
     if is_id_stable {
         exact_keys.insert((Some(Column::Id), key(id)));
-        loose_keys.extend([key(id.strip_prefix(prefix).unwrap_or(id)), mailbox(id)]);
+        loose_keys.extend([key(id.trim_prefix(prefix)), mailbox(id)]);
     }
     let logins = columns
         .iter()

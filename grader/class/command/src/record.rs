@@ -227,7 +227,7 @@ impl Recorder {
     }
 
     fn read_history(&self, folder: &Path, ledger: &Ledger) -> std::io::Result<History> {
-        let name = names::of_path(folder.strip_prefix(&self.folder).unwrap_or(folder));
+        let name = names::of_path(folder.trim_prefix(&self.folder));
         let chosen_commit = ledger.branch_answers.get(&format!("{name}/")).and_then(|ruling| {
             if let Line::Branch { commit, .. } = &ruling.chosen {
                 Some(commit.as_str())

@@ -435,7 +435,7 @@ fn parse_points(
         return Ok(None);
     }
     let signed = text.trim_start_matches('\'');
-    let digits = signed.strip_prefix(['+', '-', '\u{2212}']).unwrap_or(signed);
+    let digits = signed.trim_prefix(['+', '-', '\u{2212}']);
     let points = digits.trim_start().parse();
     let points = points
         .map_err(|_| anyhow!("{location}: expected a number of points{range}, but found {text:?}"));

@@ -190,7 +190,7 @@ impl List {
         let id = id
             .or_else(|| table.name(row))
             .unwrap_or_else(|| stored_keys::unnamed_student(row.line));
-        names::plain(id.strip_prefix("Participant ").unwrap_or(&id))
+        names::plain(id.trim_prefix("Participant "))
     }
 
     /// Returns `member` with the name, aliases and other cells from the student's `row` added.

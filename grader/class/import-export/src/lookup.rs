@@ -16,7 +16,7 @@ use unicode_normalization::UnicodeNormalization;
 pub fn key(text: &str) -> String {
     let text = names::seen(&names::plain(text)).to_lowercase();
     let text = text.trim_start_matches('\'');
-    let digits = text.strip_suffix(".0").unwrap_or(text);
+    let digits = text.trim_suffix(".0");
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     if is_number { format!("0{}", digits.trim_start_matches('0')) } else { text.to_owned() }
 }

@@ -105,5 +105,5 @@ pub fn short(id: &str) -> &str {
 
 /// Removes the prefix `origin/` from the name of a branch.
 pub fn local(name: &str) -> &str {
-    name.strip_prefix("origin/").unwrap_or(name)
+    name.trim_prefix("origin/")
 }

@@ -31,7 +31,7 @@ impl Application for Credit {
         contents: &str,
         emit: &mut dyn FnMut(&str, &str),
     ) -> Result<(), Error> {
-        let contents = contents.strip_prefix('\u{feff}').unwrap_or(contents);
+        let contents = contents.trim_prefix('\u{feff}');
         let mut rows =
             ReaderBuilder::new().has_headers(false).flexible(true).from_reader(contents.as_bytes());
         let mut row = ByteRecord::new();

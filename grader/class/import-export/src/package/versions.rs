@@ -129,7 +129,7 @@ pub(crate) fn copy_with_version<F: Finder>(
             for file in files_below(root).iter().filter(|path| !path.is_symlink()) {
                 let replacement = version.iter().find(|(_, tested)| tested == file);
                 let from = replacement.map_or(file, |(other, _)| &other.path);
-                let to = to.join(file.strip_prefix(root).unwrap_or(file));
+                let to = to.join(file.trim_prefix(root));
                 let Some(metadata) = from.metadata().ok().filter(fs::Metadata::is_file) else {
                     continue;
                 };

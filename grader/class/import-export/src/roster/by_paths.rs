@@ -35,7 +35,7 @@ impl Target {
         let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
         let is_inside = Path::new(&written).components().all(is_down);
         let path: PathBuf = names::folder(folder, &written).components().collect();
-        let name = names::of_path(path.strip_prefix(folder).unwrap_or(&path));
+        let name = names::of_path(path.trim_prefix(folder));
         Some(Self { path, is_inside, name })
     }
 }

@@ -22,7 +22,7 @@ pub fn hash(path: &Path) -> String {
     let mut hash = Xxh3::new();
     let files = if path.is_dir() { files_without(path, is_skipped) } else { vec![path.to_owned()] };
     for file in files {
-        hash.update(file.strip_prefix(path).unwrap_or(&file).as_os_str().as_bytes());
+        hash.update(file.trim_prefix(path).as_os_str().as_bytes());
         // Ignore read errors, so that an unreadable file contributes only its name to the hash.
         let _ = add_file_to_hash(&file, &mut hash);
     }

@@ -141,7 +141,7 @@ fn scan_source(file: &Path) -> SourceScan {
             "the meaning of `{}` at {}:{line} depends on a macro, which this check cannot expand. \
              Use `grader run`, which checks the compiled code",
             path.join("::"),
-            file.strip_prefix(folder).unwrap_or(file).display(),
+            file.trim_prefix(folder).display(),
         )),
         None => SourceScan::Clean,
     }

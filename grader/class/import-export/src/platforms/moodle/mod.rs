@@ -66,7 +66,7 @@ fn set_origins(uploads: &mut [&mut Upload]) {
 
 /// Parses a participant's number. The worksheet writes the number as in "Participant 12".
 fn parse_id(text: &str) -> Option<PlatformId> {
-    PlatformId::parse_number(text.strip_prefix("Participant ").unwrap_or(text))
+    PlatformId::parse_number(text.trim_prefix("Participant "))
 }
 
 fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'static str> {
