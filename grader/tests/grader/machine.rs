@@ -136,6 +136,16 @@ fn missing_or_broken_compiler_gives_an_error_instead_of_a_grade() {
 }
 
 #[test]
+fn outdated_rust_gives_an_error_instead_of_a_grade() {
+    let dir = dir_with_submissions("good");
+    let sysroot = dir.path("old-rust");
+    dir.write_program("old-rust/bin/rustc", "#!/bin/sh\necho 'rustc 1.95.0 (59807616e)'\n");
+    let rustc = format!("echo {}", crate::shell_word(&sysroot));
+    let programs = write_programs(&dir, &[("rustc", &rustc), ("cargo", "exit 101")]);
+    assert_nothing_graded(&dir, &programs, &["but found Rust 1.95.0. Run `rustup update`"]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn missing_or_broken_linker_gives_an_error_instead_of_a_grade() {
     let dir = dir_with_submissions("good");

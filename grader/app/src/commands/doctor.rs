@@ -215,6 +215,7 @@ fn check_toolkit(base: &BaseConfig) -> CheckOutcome {
 fn check_compiler(base: &BaseConfig) -> CheckOutcome {
     required_outcome(base.toolkit().and_then(|toolkit| {
         let compiler = compiler::find(&toolkit)?;
+        compiler.check_version()?;
         let advice =
             packaged::crates::compiler_switch_hint(&compiler).map(|advice| format!("; {advice}"));
         Ok(compiler.version()? + &advice.unwrap_or_default())

@@ -10,13 +10,16 @@ use protocol::{cut, harmless};
 
 use super::cargo_memo::CargoMemo;
 use super::packaged;
-use crate::exit::Result;
+use crate::exit::{MACHINE, Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::toolkit::Toolkit;
 use crate::{machine, terminal};
 
 /// Name of the file in which a package specifies its toolchain for rustup.
 pub const TOOLCHAIN_FILE: &str = "rust-toolchain.toml";
+
+/// The oldest Rust version that can compile the toolkit.
+const MINIMUM_VERSION: &str = env!("CARGO_PKG_RUST_VERSION");
 
 /// A Rust toolchain whose tools are called directly. This bypasses the rustup proxy, which would
 /// read configuration files from the current folder.
@@ -40,6 +43,32 @@ impl Compiler {
         let output = output.map_err(|error| machine::cannot_run_rust_tool("rustc", error))?;
         Ok(harmless::line(String::from_utf8_lossy(&output.stdout).trim()))
     }
+
+    /// Returns an error with the remedy if this compiler is too old for the toolkit.
+    pub fn check_version(&self) -> Result<()> {
+        let line = self.version().unwrap_or_default();
+        let Some(version) = line.split(' ').nth(1).filter(|version| is_too_old(version)) else {
+            return Ok(());
+        };
+        Err(Stop::new(
+            MACHINE,
+            format!(
+                "`grader` needs Rust {MINIMUM_VERSION} or later, but found Rust {version}. Run \
+                 `rustup update`, or select a later version with `rustup default {}`",
+                packaged::rust_version_to_install()
+            ),
+        ))
+    }
+}
+
+/// Returns whether the Rust `version`, such as `1.95.0`, cannot compile the toolkit. Returns
+/// `false` for a name such as `stable`.
+pub fn is_too_old(version: &str) -> bool {
+    let major_and_minor = |version: &str| {
+        let mut numbers = version.split('.').map(str::parse::<u32>);
+        Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+    };
+    major_and_minor(version).is_some_and(|found| Some(found) < major_and_minor(MINIMUM_VERSION))
 }
 
 /// Finds the toolchain that the starter's `rust-toolchain.toml` selects. Falls back to the

@@ -13,7 +13,7 @@ use std::path::Path;
 use reports::Writer;
 use toml::{Table, Value};
 
-use crate::build::compiler::TOOLCHAIN_FILE;
+use crate::build::compiler::{TOOLCHAIN_FILE, is_too_old};
 use crate::build::manifest::Manifest;
 use crate::build::packaged;
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
@@ -120,12 +120,9 @@ pub fn update_pinned_rust(package: &Path) -> Result<Option<(String, &'static str
 
 /// Returns the version in the text of a toolchain file, if the toolkit needs a later version.
 fn pinned_version_if_too_old(text: &str) -> Option<String> {
-    let numbers = |version: &str| -> Option<Vec<u32>> {
-        version.split('.').map(|number| number.parse().ok()).collect()
-    };
     let table: Table = text.parse().ok()?;
     let version = table.get("toolchain")?.get("channel")?.as_str()?;
-    (numbers(version)? < numbers(env!("CARGO_PKG_RUST_VERSION"))?).then(|| version.to_owned())
+    is_too_old(version).then(|| version.to_owned())
 }
 
 /// Replaces each TOML string `old` in `text`, with either kind of quotes.

@@ -102,7 +102,9 @@ pub(super) fn run(artifacts: &Artifacts<'_>, scope: BuildScope) -> Result<BuiltC
             "cannot build the crates that grader.toml lists in [build.dependencies]: {reason}"
         )),
     };
-    let mut outputs = request.run_if_stale(&compiler.tool("rustc"), interrupt, to_error)?;
+    let result = request.run_if_stale(&compiler.tool("rustc"), interrupt, to_error);
+    // If Rust is too old, cargo prints hundreds of lines, and no remedy.
+    let mut outputs = result.or_else(|stop| compiler.check_version().and(Err(stop)))?;
     // Pin the executables while `selection` still holds its lock. The lock ensures that no other
     // grader process has overwritten them since this build.
     for (_, program) in &mut outputs.executables {
