@@ -21,6 +21,8 @@ pub(super) struct Mentions {
     pub(super) globs: Vec<Vec<String>>,
     /// All paths that appear in the module, including the paths in `use` declarations.
     pub(super) paths: Vec<PathWithLine>,
+    /// The name that each import introduces, by the import's index in `paths`.
+    pub(super) imported_names: BTreeMap<usize, String>,
 }
 
 impl Mentions {
@@ -62,6 +64,7 @@ impl Mentions {
     }
 
     fn add_import(&mut self, name: Option<String>, path: Vec<String>, line: usize) {
+        self.imported_names.extend(name.clone().map(|name| (self.paths.len(), name)));
         self.paths.push((path.clone(), line));
         self.imports.extend(name.map(|name| (name, path)));
     }

@@ -27,7 +27,8 @@ enum ResolvedPath {
 }
 
 /// Searches the modules in `file` and all modules reachable from them. Returns the Rust paths that
-/// may refer to other packages. Returns `None` if `file` contains no module of the package.
+/// may refer to other packages, except for imports that none of these modules uses. Returns `None`
+/// if `file` contains no module of the package.
 ///
 /// # Errors
 /// Returns an error if a reachable file cannot be read or parsed.
@@ -43,30 +44,31 @@ pub(super) fn reachable_mentions(
     }
     let mut visited = BTreeSet::new();
     let mut foreign_mentions = Vec::new();
+    let mut used_names = BTreeSet::new();
     while let Some(index) = pending.pop() {
         if !visited.insert(index) {
             continue;
         }
         let module = &package.modules[index];
         let mentions = Mentions::from_items(module.items.as_ref().map_err(UnreadableFile::clone)?);
-        for (path, line) in &mentions.paths {
+        for (position, (path, line)) in mentions.paths.iter().enumerate() {
+            let imported_name = mentions.imported_names.get(&position);
+            used_names.extend(path.iter().filter(|name| Some(*name) != imported_name).cloned());
             for resolved in resolve_path(package, module, &mentions, path) {
                 match resolved {
                     ResolvedPath::Local(path) => {
                         pending.extend(package.find_containing_module(&path));
                     }
                     ResolvedPath::Foreign(path) => {
-                        foreign_mentions.push(Mention {
-                            file: module.file.clone(),
-                            line: *line,
-                            path,
-                        });
+                        let mention = Mention { file: module.file.clone(), line: *line, path };
+                        foreign_mentions.push((mention, imported_name.cloned()));
                     }
                 }
             }
         }
     }
-    Ok(Some(foreign_mentions))
+    foreign_mentions.retain(|(_, name)| name.as_ref().is_none_or(|name| used_names.contains(name)));
+    Ok(Some(foreign_mentions.into_iter().map(|(mention, _)| mention).collect()))
 }
 
 /// Resolves `path` as it appears in `module`. Returns several candidates if the name may come from

@@ -30,7 +30,7 @@ fn lock_scan_ignores_labrt_locks_comments_and_strings() {
 #[test]
 fn lock_scan_finds_locks_with_any_import_style() {
     for (text, locations) in [
-        ("use std::sync::Mutex;", &["src/lib.rs:1: std::sync::Mutex"][..]),
+        ("use std::sync::Mutex; struct A(Mutex<u8>);", &["src/lib.rs:1: std::sync::Mutex"][..]),
         ("\nfn f() { std::sync::RwLock::new(1); }", &["src/lib.rs:2: std::sync::RwLock"]),
         (
             "use std::{sync::{self, Arc}};\nfn f() { sync::Mutex::new(1); }",
@@ -42,7 +42,7 @@ fn lock_scan_finds_locks_with_any_import_style() {
             "use std::sync::Mutex as Channel;\nstruct A(Channel<u8>);",
             &["src/lib.rs:1: std::sync::Mutex", "src/lib.rs:2: std::sync::Mutex"],
         ),
-        ("fn f() {\n    use parking_lot::Mutex;\n}", &["src/lib.rs:2: parking_lot"]),
+        ("fn f() {\n    use parking_lot::Mutex; Mutex::new(1);\n}", &["src/lib.rs:2: parking_lot"]),
         (
             "thread_local! {\n    static A: std::sync::Mutex<u8> = todo!();\n}",
             &["src/lib.rs:2: std::sync::Mutex"],
@@ -53,6 +53,28 @@ fn lock_scan_finds_locks_with_any_import_style() {
             found_at(locations),
             "{text}"
         );
+    }
+}
+
+#[test]
+fn lock_scan_ignores_an_import_only_if_no_reachable_module_uses_it() {
+    let scan = |aggregator: &str| {
+        let files = [
+            ("src/lib.rs", "mod channels;\nmod tools;"),
+            ("src/channels.rs", aggregator),
+            ("src/tools.rs", "pub use std::sync::Mutex as Cell;\npub fn f() {}"),
+        ];
+        scan_package(&files, "src/channels.rs")
+    };
+    for unused in ["use std::sync::{Mutex, RwLock};", "fn g() { crate::tools::f() }"] {
+        assert_eq!(scan(unused), SourceScan::Clean, "{unused}");
+    }
+    for used in [
+        "struct A(crate::tools::Cell<u8>);",
+        "use crate::tools::Cell;\nstruct A(Cell<u8>);",
+        "use crate::tools::Cell as Slot;\nfn g() { make!(Slot); }",
+    ] {
+        assert_eq!(scan(used), found_at(&["src/tools.rs:1: std::sync::Mutex"]), "{used}");
     }
 }
 
@@ -86,7 +108,7 @@ fn lock_scan_follows_only_the_modules_that_a_file_uses() {
             "macro_rules! m { () => { pub(crate) fn m() {} } }\npub(crate) fn f() { \
              super::super::tools::g(); }",
         ),
-        ("src/raft.rs", "use std::sync::Mutex;\nmod log;"),
+        ("src/raft.rs", "use std::sync::Mutex; type Lock = Mutex<u8>;\nmod log;"),
         ("src/raft/log.rs", "use super::*;\nstruct A(Mutex<u8>);"),
         ("src/tools/mod.rs", "pub mod hidden;\npub mod unused;\npub fn g() {}"),
         ("src/tools/hidden.rs", "pub type Cell = std::sync::Mutex<u8>;"),
