@@ -2,7 +2,8 @@
 
 use crate::format::Format;
 use crate::model::{Report, Seed, Spread, SuiteReport, TestReport};
-use crate::plain_text::sanitize_and_truncate;
+use crate::plain_text::{describe_session_failures, sanitize_and_truncate};
+use crate::stand_in::BUILD_TEST;
 
 /// The output format that the flag `--csv` selects.
 pub const FORMAT: Format = Format {
@@ -55,6 +56,16 @@ pub fn render(report: &Report) -> String {
             write(&test_cells(report, suite, test));
         }
     }
+    for (name, message) in describe_session_failures(report) {
+        write(&HEADINGS.map(|heading| match heading {
+            "submission" => safe(&report.submission.name),
+            "suite" => "session".to_owned(),
+            "test" => safe(&name),
+            "verdict" => report.verdict().words().to_owned(),
+            "first_failure" => safe(&message),
+            _ => String::new(),
+        }));
+    }
     let bytes = writer.into_inner().expect("a vector takes everything");
     String::from_utf8(bytes).expect("what was text is text")
 }
@@ -88,7 +99,11 @@ fn test_cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [Strin
         median_cell(test.commits),
         test.failures.len().to_string(),
         failure.map_or_else(String::new, |failure| {
-            safe(&format!("{}: {}", failure.title(), failure.message))
+            let mut lines = vec![format!("{}: {}", failure.title(), failure.message)];
+            if test.id == BUILD_TEST {
+                lines.extend_from_slice(&failure.details);
+            }
+            safe(&lines.join("\n"))
         }),
         seed_cell(failure.and_then(|failure| failure.seeds.first())),
     ]

@@ -1,5 +1,6 @@
 //! Renders the report for GitHub Actions, as annotations in a step's output and as a step summary.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
@@ -49,6 +50,7 @@ pub fn annotations(report: &Report, root: &Path) -> String {
     }));
     let failed = failed.into_iter().filter(|(_, test)| !test.is_unbuilt());
     errors.extend(failed.map(|(suite, test)| test_annotation("error", suite, test, root)));
+    errors.extend(unimplemented_annotations(report, root));
     let mut warnings: Vec<String> = not_run_warning(report).into_iter().collect();
     let unobserved = report.unobserved();
     warnings
@@ -57,6 +59,20 @@ pub fn annotations(report: &Report, root: &Path) -> String {
         }));
     warnings.extend(uncertain.map(|(suite, test)| test_annotation("warning", suite, test, root)));
     limit_annotations("error", errors) + &limit_annotations("warning", warnings)
+}
+
+/// Returns one error for each placeholder that a test reached, and one for each suite whose API the
+/// submission lacks.
+fn unimplemented_annotations(report: &Report, root: &Path) -> Vec<String> {
+    let mut seen_causes = BTreeSet::new();
+    let mut tests = report.tests_in_failure_order();
+    tests.retain(|(suite, test)| {
+        let failure = test.failures.first();
+        let cause = failure
+            .map_or((&suite.id, None), |failure| (&failure.message, failure.location.as_ref()));
+        test.verdict == TestVerdict::NotImplemented && seen_causes.insert(cause)
+    });
+    tests.into_iter().map(|(suite, test)| test_annotation("error", suite, test, root)).collect()
 }
 
 /// Returns a single warning for all tests without a finished run, or `None` if there are no such

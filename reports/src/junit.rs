@@ -53,13 +53,13 @@ pub enum Flaky {
 pub fn render(report: &Report, flaky: Flaky) -> String {
     let mut suites: Vec<Element> =
         report.suites.iter().map(|suite| test_suite(report, suite, flaky)).collect();
-    let overruns = plain_text::describe_overruns(report);
-    if !overruns.is_empty() {
-        let cases = overruns.into_iter().map(|(name, message)| {
-            let failure = Element::new("failure").attribute("message", message);
+    let session_failures = plain_text::describe_session_failures(report);
+    if !session_failures.is_empty() {
+        let cases = session_failures.into_iter().map(|(name, message)| {
+            let failure = Element::new("failure").attribute("message", &message).text(message);
             Element::new("testcase").attribute("name", name).children([failure])
         });
-        suites.push(group("testsuite", "time limits", cases));
+        suites.push(group("testsuite", "session", cases));
     }
     group("testsuites", &report.submission.name, suites)
         .attribute("timestamp", start_time(report))
@@ -141,9 +141,7 @@ fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Vec<Element> 
     let reruns = test.failures.iter().map(|failure| rerun(suite, test, failure));
     match test.verdict {
         TestVerdict::Pass if test.is_passed() => Vec::new(),
-        _ if test.verdict == TestVerdict::NotImplemented || test.is_not_run() => {
-            vec![outcome("skipped")]
-        }
+        _ if test.is_not_run() => vec![outcome("skipped")],
         TestVerdict::Flaky if flaky == Flaky::Passes => reruns.take(MAX_RERUNS).collect(),
         _ => {
             let status = match test.failures.first() {

@@ -84,6 +84,8 @@ fn heading(report: &Report) -> String {
     if verdicts.is_empty() {
         verdicts.push(NOTHING_TESTED.to_owned());
     }
+    let session_failures = plain_text::describe_session_failures(report).into_iter();
+    verdicts.extend(session_failures.map(|(name, _)| format!("❌ {}", escape_markdown(&name))));
     let name = code_span(&report.submission.name);
     let mut text = format!("## {name}: {}\n\n", verdicts.join(", "));
     // The result is ignored, because writing to a `String` cannot fail.
@@ -109,7 +111,7 @@ fn verdict_symbol(verdict: TestVerdict) -> &'static str {
         TestVerdict::Pass => "✅",
         TestVerdict::Flaky => "⚠️",
         TestVerdict::Fail => "❌",
-        TestVerdict::NotImplemented => "⬜",
+        TestVerdict::NotImplemented => "🚧",
         TestVerdict::Undetermined => "❔",
     }
 }

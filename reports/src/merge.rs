@@ -65,6 +65,8 @@ impl Parts {
             origins.add_shard(part.shard, path)?;
             parts.push(part);
         }
+        let mut plan = plan;
+        plan.suites.retain(|suite| plan.is_named || suite.implemented);
         Ok(Self { plan, files: parts, origins })
     }
 

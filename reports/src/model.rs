@@ -62,6 +62,10 @@ pub struct Report {
     pub started: Timestamp,
     /// Whether the session ended before all planned runs had finished.
     pub interrupted: bool,
+    /// Whether the course's hidden tests were removed, because students may read the report. No
+    /// points can be computed from such a report.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub omits_hidden_tests: bool,
     /// Test counts, run counts and times, summed over all suites.
     pub totals: Totals,
     /// The score of the submission, if points are awarded.
@@ -89,6 +93,25 @@ pub struct Report {
 }
 
 impl Report {
+    /// Returns the verdict of the whole session. The verdict is `Pass` only if every planned run of
+    /// every selected test was made and passed.
+    pub fn verdict(&self) -> TestVerdict {
+        let has = |verdict| self.tests().any(|test| test.verdict == verdict && !test.is_passed());
+        let is_in_doubt =
+            |test: &TestReport| !test.is_passed() || test.is_disputed() || test.excused_runs > 0;
+        if has(TestVerdict::Fail) || self.iterations.iter().any(|group| group.over > 0) {
+            TestVerdict::Fail
+        } else if has(TestVerdict::NotImplemented) {
+            TestVerdict::NotImplemented
+        } else if has(TestVerdict::Flaky) {
+            TestVerdict::Flaky
+        } else if self.interrupted || self.suites.is_empty() || self.tests().any(is_in_doubt) {
+            TestVerdict::Undetermined
+        } else {
+            TestVerdict::Pass
+        }
+    }
+
     /// Returns the tests of all suites, in suite order.
     pub fn tests(&self) -> impl Iterator<Item = &TestReport> {
         self.suites.iter().flat_map(|suite| &suite.tests)
@@ -282,6 +305,12 @@ impl Totals {
         self.errors += test.errors;
     }
 
+    /// Returns the number of selected tests, including those for contracts that the submission does
+    /// not provide.
+    pub fn selected(&self) -> u64 {
+        self.tests.saturating_add(self.absent)
+    }
+
     /// Returns (number of tests, verdict, label) for each verdict that at least one test has.
     /// Undetermined tests that were not run get a separate entry.
     pub fn verdicts(&self) -> impl Iterator<Item = (u64, TestVerdict, &'static str)> {
@@ -290,7 +319,7 @@ impl Totals {
             entry(self.pass, TestVerdict::Pass),
             entry(self.flaky, TestVerdict::Flaky),
             entry(self.fail, TestVerdict::Fail),
-            entry(self.not_implemented, TestVerdict::NotImplemented),
+            entry(self.not_implemented.saturating_add(self.absent), TestVerdict::NotImplemented),
             entry(self.undetermined.saturating_sub(self.not_run), TestVerdict::Undetermined),
             (self.not_run, TestVerdict::Undetermined, NOT_RUN),
         ];

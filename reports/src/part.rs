@@ -56,8 +56,8 @@ pub struct Plan {
     pub suites: Vec<SuiteInfo>,
     /// Number of runs of each test.
     pub count: u64,
-    /// Whether the user selected suites or tests by name. If so, a test that is not implemented
-    /// counts as a failure for the exit code.
+    /// Whether all of `suites` were selected. The value is `false` only in a file from before
+    /// version 2.0, which also lists the suites of the labs that the submission does not implement.
     pub is_named: bool,
     /// The inputs that the runs depend on, such as the submission's sources and the toolkit. The
     /// key is the name of the input.

@@ -172,6 +172,19 @@ pub(crate) fn describe_overruns(report: &Report) -> Vec<(String, String)> {
     exceeded.map(describe).collect()
 }
 
+/// Returns a title and a message for each reason why the session did not pass that no failed test
+/// shows. Formats without a verdict for the whole session list these as additional failed tests.
+pub(crate) fn describe_session_failures(report: &Report) -> Vec<(String, String)> {
+    let mut failures = describe_overruns(report);
+    let is_unexplained = !report.suites.is_empty() && report.not_judged().next().is_none();
+    if report.verdict() == TestVerdict::Undetermined && is_unexplained {
+        let message = "Some planned runs have no result, or their result \
+                       is disputed.";
+        failures.push(("incomplete result".to_owned(), message.to_owned()));
+    }
+    failures
+}
+
 /// Converts untrusted text to a single line of limited length without control characters.
 pub(crate) fn sanitize_line(text: &str) -> String {
     plain(&cut(text))

@@ -24,9 +24,9 @@ const MAX_TEXT_CHARS: usize = 8_000;
 
 /// Renders the report as TAP.
 pub fn render(report: &Report) -> String {
-    let overruns = plain_text::describe_overruns(report);
+    let session_failures = plain_text::describe_session_failures(report);
     let tests = report.tests().count();
-    let mut tap = format!("TAP version 13\n1..{}\n", tests + overruns.len());
+    let mut tap = format!("TAP version 13\n1..{}\n", tests + session_failures.len());
     let _ = writeln!(tap, "# {}, seed {}", sanitize_line(&report.submission.name), report.seed);
     if let Some(line) = report.unobserved() {
         let _ = writeln!(tap, "# {}", sanitize_line(&line));
@@ -36,7 +36,7 @@ pub fn render(report: &Report) -> String {
     for (number, (suite, test)) in all_tests.enumerate() {
         write_test_point(&mut tap, suite, test, number + 1);
     }
-    for (i, (name, message)) in overruns.into_iter().enumerate() {
+    for (i, (name, message)) in session_failures.into_iter().enumerate() {
         let (number, name) = (tests + 1 + i, escape_description(&name));
         let _ = writeln!(tap, "not ok {number} - {name}\n  ---");
         end_with_message(&mut tap, &message);
@@ -45,19 +45,12 @@ pub fn render(report: &Report) -> String {
 }
 
 fn write_test_point(tap: &mut String, suite: &SuiteReport, test: &TestReport, number: usize) {
-    let ok = match test.verdict {
-        TestVerdict::NotImplemented => "ok",
-        TestVerdict::Pass if test.is_passed() => "ok",
-        _ => "not ok",
-    };
+    let is_passed = test.verdict == TestVerdict::Pass && test.is_passed();
+    let ok = if is_passed { "ok" } else { "not ok" };
     let name = escape_description(&sanitize_line(&test.id));
-    let directive = match test.verdict {
-        TestVerdict::NotImplemented => " # SKIP not implemented",
-        _ => "",
-    };
     // The result is ignored, because writing to a `String` cannot fail.
-    let _ = writeln!(tap, "{ok} {number} - {name}{directive}");
-    if ok == "ok" {
+    let _ = writeln!(tap, "{ok} {number} - {name}");
+    if is_passed {
         return;
     }
     let _ = writeln!(tap, "  ---");

@@ -314,7 +314,7 @@ fn verdicts_line(painter: Painter, report: &Report) -> String {
     };
     format!(
         "{}: {}{overruns}; seed {}",
-        plural(totals.tests, "test"),
+        plural(totals.selected(), "test"),
         parts.join(", "),
         report.seed
     )
@@ -341,9 +341,7 @@ pub(crate) fn run_statistics(report: &Report) -> String {
         return format!("no run finished {times}");
     }
     if totals.runs + totals.errors == 0 {
-        return "no tests were run. To test every lab that the submission implements, run `grader \
-                run` without suite or test names"
-            .to_owned();
+        return "no tests were run".to_owned();
     }
     let if_nonzero = |number: u64, text: String| if number > 0 { text } else { String::new() };
     let unwritten = report.tests().filter(|test| unwritten::hit_unimplemented_code(test));

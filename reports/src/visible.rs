@@ -6,7 +6,8 @@ use crate::sample::{micros_to_seconds, seconds_to_micros};
 use crate::score::Score;
 use crate::second_opinion::dispute_row;
 use crate::unchecked_raft::unchecked_raft_row;
-use crate::{plain_text, replay};
+use crate::verdict::TestVerdict;
+use crate::{plain_text, replay, stand_in};
 
 /// Returns a copy of `report` without the tests for whose full ID `hidden` returns true.
 ///
@@ -50,6 +51,29 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
         score: marks,
         ..report.clone()
     }
+}
+
+/// Returns the version of `report` for a CI job that students can read. The hidden tests are
+/// removed. If one of them did not pass, a failed test without details takes their place, so that
+/// the report does not look like a pass.
+#[must_use]
+pub fn for_public_job(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
+    let mut visible_report = without(report, &hidden);
+    let has_failed = |test: &TestReport| test.failed > 0 || test.is_absent();
+    let looks_passed = !report.interrupted && visible_report.tests().all(TestReport::is_passed);
+    if report.tests().any(|test| hidden(&test.id) && has_failed(test))
+        || (looks_passed && report.verdict() != TestVerdict::Pass)
+    {
+        let suite = stand_in::for_hidden_tests();
+        visible_report.totals.add_test(&suite.tests[0]);
+        visible_report.suites.push(suite);
+    }
+    visible_report.omits_hidden_tests = true;
+    visible_report.add_note(
+        "hidden tests are also graded, but their results are not shown here",
+        Subject::Session,
+    );
+    visible_report
 }
 
 /// The name and the text of the single row that replaces all hidden tests, on course platforms that

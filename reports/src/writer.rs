@@ -1,8 +1,7 @@
 //! Writes report files atomically.
 //!
 //! A report is written to a temporary file in the destination's folder, flushed to disk and then
-//! renamed. Readers therefore never see a partial report, and a full disk does not destroy the
-//! previous report.
+//! renamed. Readers therefore never see a partial report.
 
 use std::fs::{self, File};
 use std::io;
@@ -84,23 +83,13 @@ impl Writer {
         matches!(self.target, Target::Stdout)
     }
 
-    /// Deletes the destination if it is an existing regular file, so that an old report is not
-    /// mistaken for the current result. A bind-mounted file cannot be deleted, so it is emptied.
+    /// Deletes the destination if it is an existing regular file. See [`withdraw`].
     ///
     /// # Errors
-    /// Returns an error if the file cannot be deleted.
+    /// Returns an error if the file can be neither deleted nor emptied.
     pub fn withdraw(&self) -> Result<(), WriteError> {
         let Target::File(path) = &self.target else { return Ok(()) };
-        let removal = fs::remove_file(path).or_else(|error| match error.kind() {
-            io::ErrorKind::ResourceBusy => File::create(path).map(drop),
-            _ => Err(error),
-        });
-        match removal {
-            Err(reason) if reason.kind() != io::ErrorKind::NotFound => {
-                Err(WriteError { path: self.path.clone(), reason })
-            }
-            _ => Ok(()),
-        }
+        withdraw(path).map_err(|reason| WriteError { path: self.path.clone(), reason })
     }
 
     /// Returns whether each write replaces the previous report. If false, each report is appended
@@ -128,6 +117,25 @@ impl Writer {
         };
         result.map_err(|reason| WriteError { path: self.path.clone(), reason })
     }
+}
+
+/// Deletes the regular file that `path` leads to, so that an old report is not mistaken for the
+/// current result. A file that cannot be deleted, such as a bind-mounted file, is emptied. Streams
+/// and missing files are ignored.
+///
+/// # Errors
+/// Returns an error if the file is not writable.
+pub fn withdraw(path: &Path) -> io::Result<()> {
+    if is_descriptor(path) || !path.is_file() {
+        return Ok(());
+    }
+    let file = File::options().write(true).open(path)?;
+    fs::remove_file(fs::canonicalize(path)?).or_else(|_| file.set_len(0))
+}
+
+/// Returns whether `path` means an inherited file descriptor, as `-` and `/dev/fd/3` do.
+pub fn is_descriptor(path: &Path) -> bool {
+    parse_descriptor(path).is_some()
 }
 
 impl Target {
@@ -176,8 +184,11 @@ fn parse_descriptor(path: &Path) -> Option<u32> {
 }
 
 /// Returns the canonical path of a file that does not exist yet, by canonicalizing its parent
-/// folder.
+/// folder. `path` may be a symlink to the missing file.
 fn canonicalize_new_file(path: &Path) -> PathBuf {
+    if let Ok(target) = fs::read_link(path) {
+        return canonicalize_new_file(&parent_folder(path).join(target));
+    }
     let folder = fs::canonicalize(parent_folder(path)).ok();
     folder.zip(path.file_name()).map_or_else(|| path.to_owned(), |(folder, name)| folder.join(name))
 }

@@ -139,11 +139,14 @@ mod of_junit {
     fn junit_test_and_failure_counts_match_the_report_totals() {
         for report in sample_reports() {
             let junit = render_and_parse(&report, junit::Flaky::Fails);
-            let over = report.iterations.iter().filter(|all| all.over > 0).count();
-            assert_eq!(junit.tests, report.tests().count() + over);
+            let session = junit.test_suites.iter().find(|suite| suite.name.as_str() == "session");
+            let session_failures = session.map_or(0, |suite| suite.failures);
+            assert_eq!(junit.tests, report.tests().count() + session_failures);
             let totals = &report.totals;
-            let bad = totals.fail + totals.flaky + totals.undetermined;
-            assert_eq!(junit.failures + junit.errors, bad as usize + over);
+            let not_passed = report.tests().filter(|test| !test.is_passed()).count();
+            let failed = junit.failures + junit.errors;
+            assert_eq!(failed, not_passed - totals.not_run as usize + session_failures);
+            assert_eq!(failed == 0, report.verdict() == reports::TestVerdict::Pass);
         }
     }
 

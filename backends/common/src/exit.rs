@@ -27,7 +27,7 @@ pub const MACHINE: u8 = 97;
 /// The tests failed in one of these ways:
 ///
 /// - A test failed in all of its runs.
-/// - A test that the user selected by name is not implemented.
+/// - A selected test is not implemented.
 /// - Several suites share a time limit, and one iteration of their tests exceeded it.
 ///
 /// Commands such as `explore` and `check` also use this code if they find a failure.

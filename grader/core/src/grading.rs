@@ -153,7 +153,7 @@ impl<'a> Grading<'a> {
         part::Plan {
             suites: self.suites.clone(),
             count: self.plan.count,
-            is_named: self.plan.selection.has_explicit_names(),
+            is_named: true,
             made_with: crate::build::run_inputs(self.harness, self.source),
         }
     }

@@ -2,6 +2,7 @@
 //! so that the results of a session are not lost because of a bad path.
 
 mod assignment;
+pub mod destinations;
 mod go_places;
 mod lateness;
 
@@ -16,14 +17,13 @@ use go_labs::settings::Disputes;
 use reports::classroom50::{self, About};
 use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};
-use reports::remarks::Subject;
 use reports::units::plural;
 use reports::{Report, Writer, github_classroom, gradescope, junit, visible};
 
 use crate::cli::OutputArgs;
-use crate::exit::{self, Defect, Result, Stop};
+use crate::exit::{self, Result, Stop};
+use crate::plan::BaseConfig;
 use crate::plan::scoring::ScoringRules;
-use crate::settings::Settings;
 use crate::terminal::{self, Screen};
 use lateness::LatePenalty;
 
@@ -39,6 +39,10 @@ pub struct Outputs {
     /// Which result is used if a test fails in simulation but passes on the real clock.
     disputes: Disputes,
     github: bool,
+    /// Whether students may read the log and the reports, as in a CI job.
+    is_public: bool,
+    /// Whether hidden tests are shown even if the output is public.
+    shows_hidden: bool,
     /// Whether the final report has been written. This is `true` even if some destinations could
     /// not be written.
     is_final: Cell<bool>,
@@ -51,12 +55,13 @@ impl Outputs {
     /// # Errors
     /// Fails, for example, if a destination is not writable, if two reports would go to the same
     /// destination, or if a result for Classroom 50 is requested and its owner is unknown.
-    pub fn open(mut args: OutputArgs, settings: &Settings) -> Result<Self> {
+    pub fn open(mut args: OutputArgs, base: &BaseConfig) -> Result<Self> {
+        let settings = &base.settings;
         for (format, file) in settings.reports.iter() {
             args.files.0.entry(format.name).or_insert_with(|| file.clone());
         }
         args.github = args.github.or(settings.github);
-        Self::open_from_args(args, settings)
+        Self::open_from_args(args, base)
     }
 
     /// Opens and checks only the report destinations given on the command line. The destinations in
@@ -64,7 +69,8 @@ impl Outputs {
     ///
     /// # Errors
     /// Fails in the same cases as [`open`](Self::open).
-    pub fn open_from_args(args: OutputArgs, settings: &Settings) -> Result<Self> {
+    pub fn open_from_args(args: OutputArgs, base: &BaseConfig) -> Result<Self> {
+        let settings = &base.settings;
         let disputes = settings.go.disputes;
         let has_assignment = args.files.0.contains_key(classroom50::FORMAT.name);
         let assignment = has_assignment
@@ -90,16 +96,7 @@ impl Outputs {
                  other reports",
             ));
         }
-        let settings_path = settings.file.as_ref().and_then(|file| file.path.canonicalize().ok());
         for (index, (_, writer)) in files.iter().enumerate() {
-            if settings_path.is_some() && writer.path().canonicalize().ok() == settings_path {
-                let file = writer.path().display();
-                let message = format!(
-                    "a report would overwrite the settings file `{file}`. Choose a different file \
-                     for the report"
-                );
-                return Err(Stop::usage(message));
-            }
             if files[..index].iter().any(|(_, other)| writer.replaces_that_of(other)) {
                 let file = writer.path().display();
                 let message = format!(
@@ -110,7 +107,13 @@ impl Outputs {
             }
         }
         let github = args.github.unwrap_or(false);
+        let github_formats = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
+        let is_public = base.has_remote_readers
+            || github
+            || files.iter().any(|(format, _)| github_formats.contains(&format.name));
         Ok(Self {
+            is_public,
+            shows_hidden: base.shows_hidden,
             files,
             flaky,
             assignment,
@@ -143,26 +146,20 @@ impl Outputs {
         Screen::beside(on_stdout.map(|(_, writer)| writer))
     }
 
-    /// Returns whether the terminal output goes to the log of a GitHub job, which students can
-    /// read.
-    pub fn has_public_log(&self) -> bool {
-        let github_formats = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
-        self.github || self.files.iter().any(|(format, _)| github_formats.contains(&format.name))
+    /// Returns whether the output goes to a CI job, which students may read.
+    pub fn is_public(&self) -> bool {
+        self.is_public
     }
 
-    /// Returns the version of `report` to print on the terminal. Hidden tests are removed if
-    /// students can read the terminal output.
-    pub fn for_screen<'a>(&self, report: &'a Report, scoring: &ScoringRules) -> Cow<'a, Report> {
+    /// Returns the version of `report` to print and to store. Hidden tests are removed if students
+    /// may read the output.
+    pub fn visible<'a>(&self, report: &'a Report, scoring: &ScoringRules) -> Cow<'a, Report> {
         let is_hidden = |id: &str| scoring.visibility(id) != gradescope::Visibility::Visible;
-        if !self.has_public_log() || !report.tests().any(|test| is_hidden(&test.id)) {
-            return Cow::Borrowed(report);
+        if self.is_public && !self.shows_hidden && report.tests().any(|test| is_hidden(&test.id)) {
+            Cow::Owned(visible::for_public_job(report, is_hidden))
+        } else {
+            Cow::Borrowed(report)
         }
-        let mut visible_report = visible::without(report, is_hidden);
-        visible_report.add_note(
-            "hidden tests are also graded, but their results are not shown here",
-            Subject::Session,
-        );
-        Cow::Owned(visible_report)
     }
 
     /// Returns whether no report output was requested.
@@ -179,9 +176,8 @@ impl Outputs {
     /// files with points are removed instead of written.
     ///
     /// # Errors
-    /// Fails if a destination cannot be written. The other destinations are still written. If a
-    /// file with points cannot be written, it is removed, so that an earlier result is not mistaken
-    /// for the new result.
+    /// Fails if a destination cannot be written. The other destinations are still written. A file
+    /// that cannot be written is removed, so that an interim report is not mistaken for the result.
     pub fn write(&self, report: &Report, scoring: &ScoringRules) -> Result<()> {
         let unjudged_tests = report.not_judged().count() as u64;
         let mut overall_result = Ok(());
@@ -191,7 +187,7 @@ impl Outputs {
             } else {
                 exit::unless_closed(writer.write(self.render(format, report, scoring).as_bytes()))
             };
-            if result.is_err() && format.gives_points() {
+            if result.is_err() {
                 // Ignore a failure to remove the old file, because the cause of the write error may
                 // also prevent the removal.
                 let _ = writer.withdraw();
@@ -207,7 +203,7 @@ impl Outputs {
             ));
         }
         if self.github {
-            let report = &*self.for_screen(report, scoring);
+            let report = &*self.visible(report, scoring);
             let root = path_in_repository(report.submission.path.as_deref());
             let lines = annotations(&go_places::resolve_locations(report), &root);
             overall_result = overall_result.and(self.screen().command(&lines));
@@ -268,29 +264,26 @@ impl Outputs {
         }
     }
 
-    /// Writes a result that explains why no test was run, in each format that a grading platform
-    /// requires. If the submission is not at fault, the file with points is removed instead, so
-    /// that the platform assigns no grade.
+    /// Writes a result that explains why no test was run. If the submission is not at fault, all
+    /// report files are removed instead, so that a grading platform assigns no grade.
     ///
     /// # Errors
     /// Fails if a destination cannot be written.
-    pub fn write_failure(&self, stop: &Stop) -> Result<()> {
+    pub fn write_failure(&self, stop: &Stop, session: &reports::Session) -> Result<()> {
         let reason = format!("No test was run: {}", stop.message);
         let output = anstream::adapter::strip_str(&stop.details).to_string();
+        let report = Report::for_failed_build(session, &stop.message, &output);
+        let mut overall_result = Ok(());
         for (format, writer) in &self.files {
-            if stop.defect().is_none() && format.gives_points() {
-                writer.withdraw().map_err(exit::write_failed)?;
-                continue;
-            }
-            match self.render_ungraded(format, &reason, &output) {
-                Some(text) => exit::unless_closed(writer.write(text.as_bytes()))?,
-                // Remove the old report, because it could be mistaken for the report of this
-                // submission.
-                None if stop.defect().is_some_and(Defect::is_of_build) => {
-                    writer.withdraw().map_err(exit::write_failed)?;
-                }
-                None => {}
-            }
+            let result = if stop.defect().is_some() {
+                let text = self
+                    .render_ungraded(format, &reason, &output)
+                    .unwrap_or_else(|| self.render(format, &report, &ScoringRules::default()));
+                exit::unless_closed(writer.write(text.as_bytes()))
+            } else {
+                writer.withdraw().map_err(exit::write_failed)
+            };
+            overall_result = overall_result.and(result);
         }
         if self.github {
             let with_relative_path =
@@ -300,8 +293,11 @@ impl Outputs {
                 };
             let mistakes: Vec<Mistake> = stop.mistakes.iter().map(with_relative_path).collect();
             self.screen().command(&reports::github::failure(&reason, &mistakes))?;
+            if stop.defect().is_some() {
+                append_step_summary(&reports::github::summary(&report));
+            }
         }
-        Ok(())
+        overall_result
     }
 
     fn render(&self, format: &Format, report: &Report, scoring: &ScoringRules) -> String {
@@ -312,7 +308,13 @@ impl Outputs {
             leaderboard: scoring.has_leaderboard,
         };
         let assignment = self.assignment.as_ref();
-        (format.render)(report, &Options { points, flaky: self.flaky, assignment })
+        // The formats of the grading platforms need all tests, and hide them in their own way.
+        let report = if format.gives_points() {
+            Cow::Borrowed(report)
+        } else {
+            self.visible(report, scoring)
+        };
+        (format.render)(&report, &Options { points, flaky: self.flaky, assignment })
     }
 
     /// Renders the result for a submission whose tests were not run. Returns `None` if `format` has

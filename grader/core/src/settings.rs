@@ -1,9 +1,10 @@
 //! Reads `grader.toml`, the file with the permanent settings of a course or a student.
 //!
 //! The keys are named after the command-line flags. Flags and environment variables override the
-//! file, and the file overrides the defaults. The module [`in_submission`] defines which keys are
-//! allowed in a file inside a submission.
+//! file, and the file overrides the defaults. The module [`discovery`] finds the file, and
+//! [`in_submission`] defines which keys are allowed in a file inside a submission.
 
+mod discovery;
 mod download;
 mod in_submission;
 mod listed_keys;
@@ -19,13 +20,15 @@ pub use go_labs::settings::GoSettings;
 use protocol::{Clock, Limits, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
+use toml::de::{DeTable, DeValue};
 
 use crate::cli::values::{CacheSize, Count, ExploreLimit, Seconds, Seed, TimeSpan};
 use crate::cli::{JunitFlaky, NoTests, ReportFiles, SandboxMode};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP, absolute};
-use crate::package;
-use crate::terminal::{self, Color, ProgressMode};
+use crate::terminal::{Color, ProgressMode};
+pub use discovery::DiscoveredFiles;
+pub(crate) use discovery::course_file;
 pub use download::DownloadSettings;
 use listed_keys::deserialize_limits;
 use reading::{deserialize_text, word};
@@ -154,19 +157,6 @@ pub struct Settings {
     pub file: Option<File>,
 }
 
-/// Specifies which discovered settings files may be used. A file is *discovered* if it was found by
-/// searching the parent folders, instead of being given on the command line.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiscoveredFiles {
-    /// Any discovered file is used. A file inside a submission may only set a few keys.
-    All,
-    /// Only files outside of submissions are used, because the result is meant for the course staff
-    /// and not for the submission's author.
-    OutsideSubmissions,
-    /// No discovered file is used, because the submission's author may have written any of them.
-    None,
-}
-
 /// The file that the settings were read from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
@@ -182,59 +172,6 @@ pub struct File {
 }
 
 impl Settings {
-    /// Reads the settings from `explicit_file`, or else from the nearest `grader.toml` in `folder`
-    /// or its parents. Returns the default settings if there is no such file.
-    ///
-    /// `discovered` specifies which files from the search may be used. `profile` selects a profile
-    /// in the file.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be read, is invalid, or sets a key that it may not set. Also fails
-    /// if `profile` is not found.
-    pub fn find(
-        explicit_file: Option<&Path>,
-        profile: Option<&str>,
-        folder: &Path,
-        discovered: DiscoveredFiles,
-    ) -> Result<Self> {
-        if let Some(file) = explicit_file {
-            return Self::read(file, true, None, profile);
-        }
-        // With `OutsideSubmissions`, the result is for the course staff, so every ignored file must
-        // cause a warning. This includes a file that contains only a student's own tests.
-        let is_relevant = |file: &PathBuf| {
-            matches!(discovered, DiscoveredFiles::OutsideSubmissions)
-                || !in_submission::has_only_author_tests(file)
-        };
-        for file in files_above(folder).filter(is_relevant) {
-            let package = file.parent().and_then(package::enclosing_submission);
-            let is_allowed = match discovered {
-                DiscoveredFiles::All => true,
-                DiscoveredFiles::OutsideSubmissions => package.is_none(),
-                DiscoveredFiles::None => false,
-            };
-            if !is_allowed {
-                terminal::warn(&in_submission::ignored_file_warning(&file));
-                continue;
-            }
-            return Self::read(&file, false, package, profile);
-        }
-        match profile {
-            None => Ok(Self::default()),
-            Some(name) => Err(Stop::usage(format!(
-                "there is no profile `{name}`, because no {FILE_NAME} was found in `{}` or its \
-                 parent folders. Pass the settings file with `--config`",
-                folder.display()
-            ))),
-        }
-    }
-
-    /// Returns the nearest settings file in `folder` or its parents. Skips a file inside a
-    /// submission if that file contains nothing except the author's own tests.
-    pub(crate) fn nearest_file(folder: &Path) -> Option<PathBuf> {
-        files_above(folder).find(|file| !in_submission::has_only_author_tests(file))
-    }
-
     /// Reads the settings file at `path`. `package` is the folder of the submission that contains
     /// the file, if any.
     fn read(
@@ -245,7 +182,8 @@ impl Settings {
     ) -> Result<Self> {
         let display_path = path.display();
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
-        let mut text = read_text(path, links)?;
+        let is_null = path == Path::new("/dev/null");
+        let mut text = if is_null { String::new() } else { read_text(path, links)? };
         let mut settings: Self =
             parse(&text).map_err(|error| Stop::usage(format!("{display_path}{error:#}")))?;
         if let Some(package) = package {
@@ -378,9 +316,20 @@ fn read_text(path: &Path, links: Links) -> Result<String> {
     Ok(reading::with_plain_spaces(&text))
 }
 
-/// Returns the settings files in `folder` and its parent folders, nearest first.
-fn files_above(folder: &Path) -> impl Iterator<Item = PathBuf> {
-    folder.ancestors().map(|ancestor| ancestor.join(FILE_NAME)).filter(|file| file.is_file())
+/// Returns the output files and folders that the settings `file` specifies, each after its key.
+/// Errors in the file are skipped, because old reports must be removed even if the file is invalid.
+pub(crate) fn output_paths(file: &Path, profile: Option<&str>) -> Vec<(String, PathBuf)> {
+    let text = read_text(file, Links::Followed).unwrap_or_default();
+    let (table, _errors) = DeTable::parse_recoverable(&text);
+    let table = DeValue::Table(table.into_inner());
+    let profile = profile.and_then(|name| table.get(profile::PROFILE_KEY)?.get_ref().get(name));
+    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let keys = reports::format::ALL.iter().map(|format| format.name).chain(["logs"]);
+    keys.filter_map(|key| {
+        let value = profile.and_then(|profile| profile.get_ref().get(key)).or(table.get(key))?;
+        Some((key.to_owned(), folder.unwrap_or(Path::new(".")).join(value.get_ref().as_str()?)))
+    })
+    .collect()
 }
 
 /// Deserializes the sandbox mode and rejects `off`. A submission may contain a settings file, and

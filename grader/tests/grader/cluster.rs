@@ -59,7 +59,7 @@ fn cluster_command_passes_environment_settings_to_jobs_as_flags() {
     make = make.env("GRADER_PROFILE", "full").env("GRADER_TOOLKIT", "/here");
     make.env("GRADER_JSON", "mine.json").assert().success();
     let workflow = read(&dir.path(".github/workflows/shards.yml"));
-    let command = "grader --profile full run part2 --seed 7 --count 9 --part ";
+    let command = "grader --profile full --config grader.toml run part2 --seed 7 --count 9 --part ";
     assert!(workflow.contains(command), "{workflow}");
     assert!(workflow.contains("part-*.jsonl --json mine.json\n"), "{workflow}");
     assert!(!workflow.contains("/here"), "{workflow}");

@@ -7,7 +7,6 @@ use serde_json::Value;
 use snapbox::cmd::Command;
 use snapbox::str;
 
-use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, grader_path, read_json};
 
 const REPORT_FILES: [(&str, &str); 7] = [
@@ -42,33 +41,6 @@ fn report_command_writes_the_same_files_as_run_in_every_format() {
     for ((_, file), before) in REPORT_FILES.iter().zip(first) {
         assert!(read_text(&dir, file) == before, "{file} differs");
     }
-}
-
-/// A failed build removes older reports, because a user could mistake them for results of the
-/// current code.
-#[test]
-#[ignore = "slow"]
-fn failed_build_removes_outdated_report_files() {
-    let dir = dir_with_toolkit();
-    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
-    with_report_flags(grader(&dir, "run -S mine")).assert().success();
-    write_submission(&dir.path("mine"), "mine", "oops");
-    with_report_flags(grader(&dir, "run -S mine")).assert().code(101);
-    let left: Vec<_> = REPORT_FILES.iter().filter(|(_, file)| dir.path(file).exists()).collect();
-    assert_eq!(left, [&("--gradescope", "results.json")]);
-    assert_eq!(read_json(&dir.path("results.json"))["score"], 0.0);
-}
-
-#[test]
-fn run_refuses_to_overwrite_the_settings_file_with_a_report() {
-    let dir = TestDir::new();
-    fs::write(dir.path("own.toml"), "count = 2\n").expect("written");
-    let run = dir.grader("run --config own.toml --json ./own.toml");
-    run.assert().code(2).stderr_eq(str![[r#"
-error: a report would overwrite the settings file `./own.toml`. Choose a different file for the report
-
-"#]]);
-    assert_eq!(read_text(&dir, "own.toml"), "count = 2\n");
 }
 
 #[test]

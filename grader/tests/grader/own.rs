@@ -60,15 +60,14 @@ fn student_settings_apply_locally_but_not_in_grading_or_ci() {
     // `--config` applies.
     dir.write("grader.toml", "count = 2\n");
     let named = "--config ../grader.toml";
-    for (words, ci, planned_runs) in
-        [("--gradescope results.json", "", 2), ("", "true", 1), (named, "true", 2)]
-    {
-        let words = format!("run --json ../judged.json {words}");
-        let stderr = run_for_stderr(mine(&words).env("CI", ci), 0);
-        let is_told = stderr.contains("mine/grader.toml` is ignored");
-        assert_eq!(is_told, words != format!("run --json ../judged.json {named}"), "{stderr}");
-        assert_eq!(planned("judged.json")["planned"], planned_runs, "{words}");
+    for (words, ci) in [("--gradescope results.json", ""), (named, "true")] {
+        run_for_stderr(mine(&format!("run --json ../judged.json {words}")).env("CI", ci), 0);
+        assert_eq!(planned("judged.json")["planned"], 2, "{words}");
     }
+    fs::remove_file(dir.path("grader.toml")).expect("removed");
+    let stderr = run_for_stderr(mine("run --json ../judged.json").env("CI", "true"), 0);
+    assert!(stderr.contains("mine/grader.toml` do not apply"), "{stderr}");
+    assert_eq!(planned("judged.json")["planned"], 1);
 }
 
 /// An invalid `Cargo.toml` must not make the settings file beside it trusted. That file could
@@ -80,25 +79,11 @@ fn student_settings_stay_restricted_when_cargo_toml_is_invalid() {
     let grader = |words: &str| grader(&dir, words).env_remove("GRADER_TOOLKIT");
     dir.write("Cargo.toml", "no TOML [");
     assert!(run_for_stderr(grader("run"), 2).contains("may not set `submission`, `toolkit`"));
-    // Without a `Cargo.toml`, the settings file looks like an instructor's file. It is ignored only
+    // Without a `Cargo.toml`, the settings file looks like an instructor's file. It is refused only
     // because `CI` is set.
     fs::remove_file(dir.path("Cargo.toml")).expect("removed");
     let stderr = run_for_stderr(grader("run").env("CI", "true"), 2);
-    assert!(stderr.contains("grader.toml` is ignored"), "{stderr}");
-    assert!(stderr.contains("error: no submission in "), "{stderr}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn run_warns_about_an_unused_settings_file_in_the_submission() {
-    let dir = dir_with_settings("count = 3\n");
-    let hint = "mine/grader.toml` is not used, because `grader` searches only the current folder";
-    let stderr = run_for_stderr(grader(&dir, "run -S mine"), 0);
-    assert!(stderr.contains(hint), "{stderr}");
-    let mine = grader(&dir, "run").current_dir(dir.path("mine"));
-    assert!(!run_for_stderr(mine, 0).contains("is not used"), "it is used");
-    let named = grader(&dir, "run -S mine --config mine/grader.toml");
-    assert!(!run_for_stderr(named, 0).contains("is not used"), "it is used");
+    assert!(stderr.contains("grader.toml` can change the results"), "{stderr}");
 }
 
 #[test]
@@ -159,6 +144,9 @@ fn class_grading_never_uses_settings_files_from_student_folders() {
     fs::remove_file(dir.path("class/ann/grader.toml")).expect("removed");
     symlink("/dev/zero", dir.path("class/ann/grader.toml")).expect("linked");
     let raft = grader(&dir, "class ../.. --out ../../../grades");
-    let stderr = run_for_stderr(raft.current_dir(dir.path("class/ann/raft")), 0);
-    assert!(stderr.contains("raft/grader.toml` is ignored"), "{stderr}");
+    let stderr = run_for_stderr(raft.current_dir(dir.path("class/ann/raft")), 2);
+    assert!(stderr.contains("raft/grader.toml` can change the results"), "{stderr}");
+    dir.write("grader.toml", "count = 1\n");
+    let raft = grader(&dir, "class ../.. --out ../../../grades");
+    run_for_stderr(raft.current_dir(dir.path("class/ann/raft")), 0);
 }

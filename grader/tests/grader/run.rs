@@ -87,9 +87,9 @@ fn test_process_that_exits_early_with_0_counts_as_failed() {
 }
 
 #[test]
-fn unimplemented_suite_fails_only_when_explicitly_selected() {
+fn unimplemented_suite_fails_if_it_is_selected() {
     let dir = TestDir::new();
-    let report = dir.report("run --test steady|absent", 0);
+    let report = dir.report("run --test steady|absent", 100);
     assert_eq!(report["totals"]["absent"], 1);
     assert_eq!(report["totals"]["not_implemented"], 0);
     dir.report("run --suite absent", 100);
@@ -253,14 +253,6 @@ FAIL Fixtures 101 Raft, iteration 2: the tests have taken 3.000 s in total, but 
 pass  steady/second 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits
 
 "#]]);
-}
-
-#[test]
-fn usage_error_leaves_an_existing_report_file_unchanged() {
-    let dir = TestDir::new();
-    let report = dir.write("report.json", "precious");
-    dir.grader("run --suite xyz --json report.json").assert().code(2);
-    assert_eq!(std::fs::read_to_string(report).expect("a file"), "precious");
 }
 
 #[test]

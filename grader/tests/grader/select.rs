@@ -41,12 +41,8 @@ error: no suite or test has `stead*` in its name. To select tests with a regular
         catalogue["suites"][suite]["needs"] = contract.into();
     }
     dir.write("catalogue.json", &catalogue.to_string());
-    let of_lab = dir.report("run raft", 0);
-    assert_eq!(test_ids(&of_lab), ["steady/first", "steady/second"], "the suites of a lab");
-    // A graded run also includes the unimplemented suites of the lab, so that all students have the
-    // same maximum score.
-    let words = "run raft --gradescope results.json";
-    assert_eq!(test_ids(&dir.report(words, 100)).len(), 3, "all suites of the lab");
+    let lab_tests = ["steady/first", "steady/second", "absent/never"];
+    assert_eq!(test_ids(&dir.report("run raft", 100)), lab_tests, "all suites of the lab");
 }
 
 #[test]
@@ -58,8 +54,10 @@ fn name_filter_prefers_tests_that_the_submission_implements() {
     assert_eq!(test_ids(&dir.report("run never", 100)), ["absent/never-first"], "it has no other");
     let for_points = dir.report("run first --gradescope results.json", 100);
     assert_eq!(test_ids(&for_points).len(), 2, "everybody has the same maximum");
-    dir.grader("run steady absent --quiet").assert().code(100).stderr_eq(str![[r#"
-warning: the submission does not implement the API for 1 test that you selected
+    dir.grader("run steady absent --quiet --seed 1").assert().code(100).stdout_eq(str![[r#"
+suites that this submission does not implement: absent (1 test)
+
+3 tests: 2 pass, 1 not implemented; seed 1
 
 "#]]);
 }

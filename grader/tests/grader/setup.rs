@@ -102,7 +102,24 @@ fn generated_ci_workflow_runs_the_suites_from_the_course_settings() {
     let dir = TestDir::new();
     dir.write("grader.toml", "suite = ['part2', 'part1']");
     run_for_output(&dir, "new raft lab --ci gitlab", 0);
-    assert!(read(&dir.path("lab/.gitlab-ci.yml")).contains(" --suite part1,part2 --count"));
+    assert!(read(&dir.path("lab/.gitlab-ci.yml")).contains(" --suite part2,part1 --count"));
+}
+
+#[test]
+fn generated_ci_workflow_of_a_go_course_gets_the_limits_without_the_hidden_tests() {
+    let dir = TestDir::new();
+    dir.write("course/src/go.mod", "module lab");
+    dir.write("course/src/raft/raft_test.go", "package raft");
+    let settings = "count = 7\nhidden = ['secret']\n[limits]\nrpc-limit = 5\n\
+                    [tests.'2a/secret']\nrpc-limit = 6\n[go]\nrace = true\ntests = 'course'\n";
+    dir.write("staff.toml", settings);
+    run_for_output(&dir, "setup course --ci gitlab --config staff.toml", 0);
+    let workflow = read(&dir.path("course/.gitlab-ci.yml"));
+    let command = "run --config ci/course/grader.toml --tests . --count 7\n";
+    assert!(workflow.contains(command), "{workflow}");
+    let copy = read(&dir.path("course/ci/course/grader.toml"));
+    assert!(copy.contains("rpc-limit = 5") && copy.contains("race = true"), "{copy}");
+    assert!(!copy.contains("secret") && !copy.contains("course"), "{copy}");
 }
 
 #[test]
@@ -203,7 +220,7 @@ fn setup_generates_ci_and_devcontainer_files_for_a_go_course() {
     dir.write("course/src/raft/raft_test.go", "package raft");
     run_for_output(&dir, "setup course --ci github", 0);
     let read = |file: &str| read(&dir.path("course").join(file));
-    assert!(read(".github/workflows/grade.yml").contains("grader run --count 5\n"));
+    assert!(read(".github/workflows/grade.yml").contains("grader run --tests . --count 5\n"));
     assert!(read(".devcontainer/install.sh").contains(" go install)\n"));
     assert!(read(".devcontainer/README.md").contains("seccomp=unconfined"));
     assert!(read(".devcontainer/README.md").contains("/opt/toolkit/docs/go.md"));

@@ -206,6 +206,6 @@ fn partial_reports_survive_sigkill() {
         "{output}"
     );
     let xml = fs::read_to_string(dir.path("junit.xml")).expect("a file");
-    assert!(xml.contains("tests=\"2\"") && xml.ends_with("</testsuites>\n"), "{xml}");
+    assert!(xml.contains("\"incomplete result\"") && xml.ends_with("</testsuites>\n"), "{xml}");
     assert!(fs::read_to_string(dir.path("page.html")).expect("a page").contains("not run"));
 }

@@ -169,7 +169,6 @@ pub(super) fn sanitize_lines(lines: &[String], max_lines: usize) -> Vec<String> 
 
 impl<'a> ReportView<'a> {
     pub(super) fn from_report(report: &'a Report, timelines: &'a Timelines) -> Self {
-        let is_over_limit = report.iterations.iter().any(|group| group.over > 0);
         let mut suites: Vec<SuiteView<'_>> =
             report.suites.iter().map(|suite| self::suite_view(suite, report, timelines)).collect();
         let tests =
@@ -191,7 +190,7 @@ impl<'a> ReportView<'a> {
                 brand: "lab report",
                 subject: sanitize_line(&report.submission.name),
                 headline: headline(report),
-                verdict: worst_verdict_badge(report, is_over_limit),
+                verdict: verdict_badge(report.verdict()),
                 failed: FailedTests::from_tests(
                     unbuilt_links.chain(failed.iter().map(failed_test_link)),
                 ),
@@ -245,32 +244,16 @@ fn failed_test_link(test: &TestView<'_>) -> FailedTest {
 /// `5 of 7 tests passed, 1 flaky, 1 fail`.
 fn headline(report: &Report) -> String {
     let totals = &report.totals;
-    let tests = plural(totals.tests, "test");
+    let tests = plural(totals.selected(), "test");
     let rest = totals.verdicts().filter(|(_, verdict, _)| *verdict != TestVerdict::Pass);
     let rest: Vec<String> =
         rest.map(|(tests, _, label)| format!("{} {label}", count(tests))).collect();
     let passed = match totals.pass {
-        _ if totals.tests == 0 => NOTHING_TESTED.to_owned(),
-        pass if pass == totals.tests && pass > 1 => format!("all {tests} passed"),
+        _ if totals.selected() == 0 => NOTHING_TESTED.to_owned(),
+        pass if pass == totals.selected() && pass > 1 => format!("all {tests} passed"),
         pass => format!("{} of {tests} passed", count(pass)),
     };
     [vec![passed], rest].concat().join(", ")
-}
-
-fn worst_verdict_badge(report: &Report, is_over_limit: bool) -> Badge {
-    let totals = &report.totals;
-    let worst = if totals.fail > 0 || is_over_limit {
-        TestVerdict::Fail
-    } else if totals.flaky > 0 {
-        TestVerdict::Flaky
-    } else if totals.undetermined > 0 || totals.tests == 0 {
-        TestVerdict::Undetermined
-    } else if totals.pass > 0 {
-        TestVerdict::Pass
-    } else {
-        TestVerdict::NotImplemented
-    };
-    verdict_badge(worst)
 }
 
 fn verdict_badge(test_verdict: TestVerdict) -> Badge {

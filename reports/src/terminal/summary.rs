@@ -101,24 +101,21 @@ impl<'a> Summary<'a> {
     }
 
     /// Prints the tests that did not pass, the suites that passed, and the code that is not
-    /// implemented yet.
+    /// implemented yet. A quiet report includes only the causes of a failed session.
     fn print_overview(&self, page: &mut Page) {
         let report = self.report;
-        if self.layout.is_quiet {
-            return;
-        }
-        if !self.has_stopped {
+        if !self.has_stopped && !self.layout.is_quiet {
             let failed: Vec<&TestReport> =
                 tests_with_runs(report).filter(|test| needs_table_row(test)).collect();
             if !failed.is_empty() {
                 page.table(2, &tables::cross_suite_table(&failed, page.width - 2));
             }
             self.print_passed_suites(page);
-            absent_suites_section(page, report);
             for suite in report.suites.iter().filter(|suite| suite.slow) {
                 slow_suite_warning(page, suite, suite.clock.unwrap_or(report.clock));
             }
         }
+        absent_suites_section(page, report);
         iterations::print_exceeded_limits(page, report);
         unwritten::print_unimplemented(page, report);
     }

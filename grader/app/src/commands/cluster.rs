@@ -14,6 +14,7 @@ use crate::cli::{
     ExploreArgs, RunArgs,
 };
 use crate::exit::{PASSED, Result, Stop};
+use crate::files::current_folder;
 use crate::plan::{self, BaseConfig};
 use crate::scaffold::cluster::{self, ShardedCommand};
 use crate::scaffold::folder;
@@ -50,6 +51,18 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
         let message = "cluster jobs cannot write a report to this command's standard output. Pass \
                        a file name instead of `-`";
         return Err(Stop::usage(message));
+    }
+    let is_ci = matches!(engine, ClusterService::Github | ClusterService::Gitlab);
+    let shows_hidden = typed.global.iter().any(|word| word == "--show-hidden");
+    if is_ci && matches!(command, Command::Run(_)) && !base.hidden_tests.is_empty() && !shows_hidden
+    {
+        return Err(Stop::usage(
+            "the result files of the shards would reveal the hidden tests to everybody who can read \
+             the CI jobs. If only the course staff can read them, add `--show-hidden`",
+        ));
+    }
+    if !typed.global.iter().any(|word| word == "--config") {
+        typed.global.extend(settings_option(engine, base)?);
     }
     let ShardedOptions { seed, input_path, time_limit } = ShardedOptions::from_command(command)?;
     check_input_path(input_path.as_deref(), engine)?;
@@ -92,6 +105,17 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     };
     Screen::Stdout.print(&format!("{next_step}\n"))?;
     Ok(PASSED)
+}
+
+/// Returns the option that passes the settings file in use to the jobs, which may not find the file
+/// themselves. Returns no words if the jobs need no such option.
+fn settings_option(engine: ClusterService, base: &BaseConfig) -> Result<Vec<OsString>> {
+    // Slurm's jobs start in the current folder, with the current environment variables.
+    let file = base.settings.file.as_ref().filter(|_| engine != ClusterService::Slurm);
+    let Some(file) = file else { return Ok(Vec::new()) };
+    let path = file.path.trim_prefix(current_folder()?);
+    check_input_path(Some(path), engine)?;
+    Ok(vec!["--config".into(), path.into()])
 }
 
 /// The options from the user's command that are needed to generate the job files for its shards.

@@ -67,7 +67,7 @@ pub(crate) fn show_session(args: ShowArgs, base: &BaseConfig) -> Result<u8> {
     let store = base.history()?;
     let entry = store.find(&args.session, &current_folder()?)?;
     let report = store.read_report(&entry)?;
-    let outputs = Outputs::open_from_args(args.outputs, &base.settings)?;
+    let outputs = Outputs::open_from_args(args.outputs, base)?;
     report::output_saved_report(&report, &outputs, base)
 }
 

@@ -14,7 +14,7 @@ use crate::intake;
 use crate::plan::BaseConfig;
 use crate::plan::limits::LimitRules;
 use crate::plan::scoring::ScoringRules;
-use crate::plan::select::Selection;
+use crate::plan::select::{Coverage, Selection};
 use crate::plan::submission::{self, Source};
 use crate::settings::{BuildSettings, FILE_NAME};
 use crate::signals::Interrupt;
@@ -32,7 +32,11 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
         base.add_own_tests(own_source)?;
     }
     let base = &base;
-    let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
+    let selection = Selection {
+        names: args.names,
+        coverage: Coverage::Everything,
+        ..Selection::new(args.suites, None)?
+    };
     let interrupt = &Interrupt::listen()?;
     let mut limits = LimitRules::new(Limits::default(), &base.settings);
     limits.set_suite_time_limit(base.settings.suite_time_limit);
@@ -53,7 +57,14 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
         None => course_catalogue(&args.submission, base, interrupt)?,
     };
     check(&catalogue)?;
-    let suites = selection.apply(&catalogue)?.into_iter().map(|suite| limits.apply_to_suite(suite));
+    let mut suites = selection.apply(&catalogue)?;
+    if base.hides_tests() {
+        suites.retain_mut(|suite| {
+            suite.tests.retain(|test| !base.hidden_tests.is_match(&test.id));
+            !suite.tests.is_empty()
+        });
+    }
+    let suites = suites.into_iter().map(|suite| limits.apply_to_suite(suite));
     let catalogue = Catalogue { suites: suites.collect(), ..catalogue };
     let text = if args.json {
         serde_json::to_string_pretty(&catalogue).expect("a catalogue is always JSON") + "\n"

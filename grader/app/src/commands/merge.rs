@@ -15,7 +15,7 @@ use crate::terminal;
 /// Merges the result files of a session's shards, and writes the report as if the whole session had
 /// run on this machine.
 pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
-    let outputs = Outputs::open(args.outputs, &base.settings)?;
+    let outputs = Outputs::open(args.outputs, base)?;
     let setup_error = |error: PartError| Stop::new(SETUP, error.to_string());
     let mut non_empty_parts = args.parts.clone();
     non_empty_parts.retain(|part| {
@@ -31,7 +31,6 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     let parts = if non_empty_parts.is_empty() { &args.parts } else { &non_empty_parts };
     let (first, others) = parts.split_first().expect("a part is required");
     let parts = Parts::open(first, others).map_err(setup_error)?;
-    let is_named = parts.plan().is_named;
     let mut missing = parts.missing();
     let Merged { report, unfinished } = parts.merge().map_err(setup_error)?;
     missing.extend(unfinished);
@@ -41,14 +40,15 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     }
     let scoring = ScoringRules::new(&base.settings)?;
     let report = report::with_points(&report, &outputs, &scoring, args.accept_missing)?;
-    let text = outputs.screen().render(&outputs.for_screen(&report, &scoring), base.detail);
+    let shown = outputs.visible(&report, &scoring);
+    let text = outputs.screen().render(&shown, base.detail);
     let print_result = outputs.screen().print(&text);
     let write_result = outputs.write(&report, &scoring);
     if !base.settings.history.off {
-        run::publish::save_to_history(&report, base);
+        run::publish::save_to_history(&shown, base);
     }
     write_result.and(print_result)?;
-    Ok(run::report_exit_code(&report, is_named))
+    Ok(run::report_exit_code(&report))
 }
 
 /// Returns the error message that lists the missing or unfinished `shards`, which the user must

@@ -27,9 +27,12 @@ mod test_program;
 mod toolkit;
 mod watch;
 
-use crate::cli::{Cli, Command, GoCommand, MergeArgs, RunArgs};
+use std::ffi::OsString;
+
+use crate::cli::{Cli, Command, CommandPaths, GoCommand, MergeArgs, RunArgs};
 use crate::exit::Result;
 use crate::machine;
+use crate::outputs::destinations;
 use crate::plan::BaseConfig;
 use crate::settings::DiscoveredFiles;
 use crate::terminal;
@@ -37,6 +40,8 @@ use crate::terminal;
 /// Runs the subcommand that `cli` specifies, and returns the exit code of the process.
 pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     terminal::set_colors(cli.global.color.unwrap_or_default());
+    let discovered = allowed_implicit_settings(&cli.command);
+    destinations::clear(&cli.paths, discovered)?;
     match &cli.command {
         Command::Completions(args) => return shell::print_completions(args),
         Command::Man(args) => return shell::write_man_pages(args),
@@ -49,7 +54,7 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     if let Command::Replay(args) = &mut cli.command {
         replay::remove_foreign_paths(args, &mut cli.global)?;
     }
-    let base = BaseConfig::new(&cli.global, allowed_implicit_settings(&cli.command))?;
+    let base = BaseConfig::new(&cli.global, discovered)?;
     if let (None, Some(color)) = (cli.global.color, base.settings.color) {
         terminal::set_colors(color);
     }
@@ -84,6 +89,13 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     }
 }
 
+/// Removes the old reports that the invalid command line `words` was meant to replace.
+pub(crate) fn clear_reports_of_invalid_line(words: &[OsString]) {
+    let discovered = if protocol::is_ci() { DiscoveredFiles::None } else { DiscoveredFiles::All };
+    // Ignore an error, because the user must first correct the command line.
+    let _ = destinations::clear(&CommandPaths::from_invalid_line(words), discovered);
+}
+
 /// Returns whether the machine's resource limits must be checked before `command`, because the
 /// command builds and runs submissions.
 ///
@@ -102,13 +114,33 @@ fn needs_machine_check(command: &Command) -> bool {
 /// In a CI job (see [`protocol::is_ci`]), only `grader class` uses automatically found files. The
 /// reason is that the author of the submission controls every file in the repository.
 fn allowed_implicit_settings(command: &Command) -> DiscoveredFiles {
+    use Command::{
+        Check, Class, Cluster, Compare, Docs, Doctor, Explore, History, Link, List, Merge,
+    };
+    use Command::{Replay, Run, TestProgram, Toolkit, Watch};
+    let needs_no_settings = matches!(
+        command,
+        Compare(_)
+            | Docs(_)
+            | Doctor(_)
+            | History(_)
+            | Link(_)
+            | Toolkit(_)
+            | Command::Go(GoCommand::Install { .. })
+    );
     match command {
-        Command::Class(_) => DiscoveredFiles::OutsideSubmissions,
-        _ if protocol::is_ci() => DiscoveredFiles::None,
-        Command::Run(RunArgs { outputs, .. }) | Command::Merge(MergeArgs { outputs, .. })
+        Class(_) => DiscoveredFiles::OutsideSubmissions,
+        // `cargo test` has already run the package's own code.
+        TestProgram(_) => DiscoveredFiles::WithStarterCopy { may_add_code: true },
+        _ if protocol::is_ci() && needs_no_settings => DiscoveredFiles::None,
+        _ if protocol::is_ci() => DiscoveredFiles::Untrusted,
+        Run(RunArgs { outputs, .. }) | Merge(MergeArgs { outputs, .. })
             if outputs.is_for_platform() =>
         {
             DiscoveredFiles::OutsideSubmissions
+        }
+        Run(_) | Watch(_) | Replay(_) | Explore(_) | List(_) | Check(_) | Cluster(_) => {
+            DiscoveredFiles::WithStarterCopy { may_add_code: false }
         }
         _ => DiscoveredFiles::All,
     }

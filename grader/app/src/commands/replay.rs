@@ -206,7 +206,6 @@ fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
     if args.date.is_some() && !source.has_date() {
         return Err(Stop::usage("`--date` works only for labs in Go. Remove `--date`"));
     }
-    base.hint_at_course();
     if let Some(test) = &args.test {
         base.add_own_test(&source, test);
     }

@@ -26,7 +26,7 @@ use crate::terminal;
 pub(crate) fn show_report(args: ReportArgs, base: &BaseConfig) -> Result<u8> {
     let folder = Path::new(&args.report);
     if folder.is_dir() {
-        let outputs = Outputs::open_from_args(args.outputs, &base.settings)?;
+        let outputs = Outputs::open_from_args(args.outputs, base)?;
         return show_class(folder, &outputs, args.export, &args.explain, base);
     }
     if !args.export.export.is_empty() || !args.explain.is_empty() {
@@ -37,7 +37,7 @@ pub(crate) fn show_report(args: ReportArgs, base: &BaseConfig) -> Result<u8> {
         )));
     }
     let report = load_report(&args.report, base)?;
-    let outputs = Outputs::open_from_args(args.outputs, &base.settings)?;
+    let outputs = Outputs::open_from_args(args.outputs, base)?;
     output_saved_report(&report, &outputs, base)
 }
 
@@ -114,7 +114,7 @@ pub(super) fn output_saved_report(
     let report = with_points(report, outputs, &scoring, false)?;
     if outputs.is_empty() {
         let screen = outputs.screen();
-        screen.print(&screen.render(&report, base.detail))?;
+        screen.print(&screen.render(&outputs.visible(&report, &scoring), base.detail))?;
     } else {
         outputs.write(&report, &scoring)?;
     }
@@ -131,6 +131,11 @@ pub(super) fn with_points(
     accepts_missing: bool,
 ) -> Result<Report> {
     let mut report = report.clone();
+    if report.omits_hidden_tests {
+        let message = "cannot award points, because the report comes from a CI job and lacks the \
+                       hidden tests. Run the tests again with `--show-hidden`";
+        return if outputs.gives_points() { Err(Stop::usage(message)) } else { Ok(report) };
+    }
     // Keep the points that the report already has, unless an output format awards points. In that
     // case, compute them again.
     if outputs.gives_points() || (scoring.has_point_settings && report.score.is_none()) {

@@ -1,14 +1,12 @@
 //! Implements `grader run`, which builds one submission, runs its tests and reports the results.
 
 mod harness;
-mod other_labs;
 pub(super) mod publish;
 mod time_limit;
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use reports::model::TestReport;
 use reports::part::{self, Head, Part};
 use reports::remarks::Subject;
 use reports::{Report, TestVerdict, Writer};
@@ -29,6 +27,7 @@ use crate::plan::{BaseConfig, RunPlan};
 use crate::progress::ProgressReporter;
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::LogFolder;
+use crate::session::metadata;
 use crate::session::part::PartFile;
 use crate::session::queue::RunOrder;
 use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
@@ -40,8 +39,10 @@ use crate::terminal::{self, Activity, Detail, ProgressMode};
 /// can be run, the reason is written to the output files.
 pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
     let start = runner::stall::now();
-    let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
-    base.has_remote_readers = outputs.has_public_log();
+    let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base)?;
+    outputs.write_placeholder();
+    base.has_remote_readers = outputs.is_public();
+    let given_path = args.submission.submission.clone().or(base.settings.submission.clone());
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let mut notes = Vec::new();
     let source = machine::check()
@@ -58,20 +59,13 @@ pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
         Ok(RunPlan { notes, ..plan })
     });
     let base = &base;
-    if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part_file.is_some()) {
-        // Return without writing the error to the output files. A grading platform never runs a
-        // shard, so no platform is waiting for a result.
-        let message = "a single shard cannot award points, because points depend on the runs of \
-                       all shards. Pass options such as `--gradescope` to `grader merge` instead";
-        return Err(Stop::usage(message));
-    }
-    outputs.write_placeholder();
     let result =
         plan.and_then(|plan| RunCommand { plan: &plan, base, outputs: &outputs }.grade(start));
     result.or_else(|stop| {
         let stop = if outputs.gives_points() { hide_course_details(stop) } else { stop };
         if !outputs.has_final_report() {
-            outputs.write_failure(&stop)?;
+            let session = metadata::without_runs(&given_path.unwrap_or_else(|| ".".into()));
+            outputs.write_failure(&stop, &session)?;
         }
         apply_no_tests_action(stop, no_tests)
     })
@@ -105,9 +99,6 @@ impl RunCommand<'_> {
     /// Returns an error if, for example, no test could be run, the machine turns out to be faulty,
     /// or a report could not be written.
     fn grade(&self, start: Instant) -> Result<u8> {
-        let Self { plan, base, .. } = *self;
-        base.hint_at_course();
-        base.warn_about_unused_settings(&plan.source);
         self.check_before_build()?;
         self.run_within_deadline(start, &Interrupt::listen()?)
     }
@@ -122,7 +113,10 @@ impl RunCommand<'_> {
             })?;
 
         logs.evidence.keeps_timelines = true;
-        logs.evidence.keeps_files = !self.is_graded() && !self.hides_tests();
+        logs.evidence.keeps_files = !self.is_graded();
+        if base.hides_tests() {
+            logs.hidden_tests = base.hidden_tests.clone();
+        }
         let mut harness = self.build_harness(interrupt)?;
         if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
@@ -183,21 +177,16 @@ impl RunCommand<'_> {
         self.is_graded() || self.plan.scoring.has_point_settings
     }
 
-    /// Returns whether test names must be left out of the terminal output. This is the case if the
-    /// course has hidden tests and students can read the CI log.
-    fn hides_tests(&self) -> bool {
-        self.outputs.has_public_log() && !self.base.hidden_tests.is_empty()
-    }
-
     /// Returns the progress mode. Progress is turned off if there are tests to hide, because it
     /// shows the names of tests and their failures.
     fn progress_mode(&self) -> ProgressMode {
-        if self.hides_tests() { ProgressMode::None } else { self.base.progress }
+        if self.base.hides_tests() { ProgressMode::None } else { self.base.progress }
     }
 
-    /// Performs the checks that are possible before the slow build. For a graded run, checks the
-    /// plan and the machine's limits. For a shard, also checks that the result file is writable.
+    /// Performs the checks of the settings, the plan and the machine that are possible before the
+    /// slow build.
     fn check_before_build(&self) -> Result<()> {
+        self.base.settings.check_file_near(self.plan.source.path(), self.outputs.gives_points())?;
         if self.outputs.gives_points() {
             self.plan.scoring.check_run_count(self.plan.tests.count)?;
             self.plan.tests.reject_fail_fast()?;
@@ -206,6 +195,18 @@ impl RunCommand<'_> {
             machine::check_jobs(self.plan.tests.jobs.max_parallel_simulated())?;
         }
         if let Some(part) = &self.plan.part_file {
+            if self.outputs.gives_points() {
+                return Err(Stop::usage(
+                    "a single shard cannot award points, because points depend on the runs of all \
+                     shards. Pass options such as `--gradescope` to `grader merge` instead",
+                ));
+            }
+            if self.base.hides_tests() {
+                return Err(Stop::usage(
+                    "the result file of a shard would reveal the hidden tests to everybody who can \
+                     read this CI job. If only the course staff can read it, add `--show-hidden`",
+                ));
+            }
             // Opening the file only checks that it is writable. Its existing content is not
             // changed.
             Writer::open(part).map_err(exit::write_failed)?;
@@ -237,7 +238,7 @@ impl RunCommand<'_> {
         interrupt: &Interrupt,
     ) -> Result<Report> {
         let session = grading.session();
-        if self.base.detail != Detail::Failures && !self.hides_tests() {
+        if self.base.detail != Detail::Failures && !self.base.hides_tests() {
             let screen = self.outputs.screen();
             let heading = format_heading(&session, &grading, &session_info);
             // Ignore a print error here. A broken output stream is reported at the end, after the
@@ -247,7 +248,7 @@ impl RunCommand<'_> {
         let shares = Shares::new(session.jobs.total_shares());
         let mut reporter = ProgressReporter::new(self.progress_mode());
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
-        let folder = logs.folder().to_owned();
+        let (folder, hidden_tests) = (logs.folder().to_owned(), logs.hidden_tests.clone());
         let (holder, followup_cancel) = (shares.join(), interrupt.cancel_aftermath());
         let mut report =
             grading.run_and_report(&session, session_info, logs, &holder, cancel, &mut reporter);
@@ -278,7 +279,13 @@ impl RunCommand<'_> {
         let mut activity = Activity::new("recording timelines for the report".to_owned());
         activity.waits("repeating some test runs");
         deadline::run_with_deadline(deadline, followup_cancel, || {
-            timelines::save_timelines(&mut report, &session, &folder, followup_cancel);
+            timelines::save_timelines(
+                &mut report,
+                &session,
+                &folder,
+                &hidden_tests,
+                followup_cancel,
+            );
         });
         Ok(report)
     }
@@ -290,7 +297,7 @@ impl RunCommand<'_> {
             // from all runs.
             Some(_) if report.interrupted => exit::UNDETERMINED,
             Some(_) => exit::PASSED,
-            None => report_exit_code(report, self.plan.tests.selection.has_explicit_names()),
+            None => report_exit_code(report),
         }
     }
 }
@@ -337,9 +344,11 @@ fn create_shard_file(
 /// Applies the `--no-tests` setting `action` to the error that no test was selected. Any other
 /// error is returned unchanged.
 fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
+    // A submission that implements nothing has the same exit code, but must not pass.
+    let is_empty_selection = stop.code == NO_TESTS && stop.defect().is_none();
     match action {
-        NoTests::Pass if stop.code == NO_TESTS => Ok(exit::PASSED),
-        NoTests::Warn if stop.code == NO_TESTS => {
+        NoTests::Pass if is_empty_selection => Ok(exit::PASSED),
+        NoTests::Warn if is_empty_selection => {
             terminal::warn(&stop.message);
             Ok(exit::PASSED)
         }
@@ -347,25 +356,13 @@ fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
     }
 }
 
-/// Returns the exit code for `report`. `is_named` means that the user selected suites or tests by
-/// name, so a missing or unimplemented test is a failure.
-pub(super) fn report_exit_code(report: &Report, is_named: bool) -> u8 {
-    let totals = &report.totals;
-    let is_too_slow = report.iterations.iter().any(|iterations| iterations.over > 0);
-    let has_verdict =
-        |verdict| report.tests().any(|test| test.verdict == verdict && !test.is_passed());
-    let is_disputed = report.tests().any(TestReport::is_disputed);
-    if has_verdict(TestVerdict::Fail)
-        || is_too_slow
-        || (is_named && totals.not_implemented + totals.absent > 0)
-    {
-        exit::TESTS_FAILED
-    } else if has_verdict(TestVerdict::Flaky) {
-        exit::FLAKY
-    } else if totals.undetermined > 0 || is_disputed || report.interrupted {
-        exit::UNDETERMINED
-    } else {
-        exit::PASSED
+/// Returns the exit code for the verdict of `report`.
+pub(super) fn report_exit_code(report: &Report) -> u8 {
+    match report.verdict() {
+        TestVerdict::Pass => exit::PASSED,
+        TestVerdict::Fail | TestVerdict::NotImplemented => exit::TESTS_FAILED,
+        TestVerdict::Flaky => exit::FLAKY,
+        TestVerdict::Undetermined => exit::UNDETERMINED,
     }
 }
 

@@ -147,8 +147,8 @@ pub(super) fn validated_grading_files(
         })?;
         return Ok(go::validate_go_course(tests, platform, base)?.0);
     }
-    let is_graded = platform.is_some()
-        || (!services.is_empty() && base.settings.build.has_course_definitions());
+    let is_graded =
+        platform.is_some() || (!services.is_empty() && ci::needs_course_copy(&base.settings)?);
     if project.kind == ProjectKind::GoCourse || !is_graded {
         return Ok(Vec::new());
     }

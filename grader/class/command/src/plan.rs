@@ -17,6 +17,7 @@ use class_ledger::policy::Counts;
 use go_labs::plan::course::Course;
 use grader_core::plan::TestPlan;
 use grader_core::plan::scoring::ScoringRules;
+use grader_core::plan::select::Coverage;
 use jiff::tz::TimeZone;
 use protocol::Isolation;
 use reports::Shard;
@@ -227,7 +228,7 @@ fn tests_and_scoring(
 ) -> Result<(TestPlan, ScoringRules)> {
     args.names = names;
     let mut tests = TestPlan::new(args, settings)?;
-    tests.selection.selects_whole_labs = true;
+    tests.selection.coverage = Coverage::ForPoints;
     tests.reject_fail_fast()?;
     let scoring = ScoringRules::new(settings)?;
     scoring.check_run_count(tests.count)?;

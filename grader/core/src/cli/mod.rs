@@ -25,6 +25,7 @@ mod log;
 mod options;
 mod outputs;
 mod packages;
+mod paths;
 mod replay;
 mod run;
 mod sessions;
@@ -56,6 +57,7 @@ pub use log::LogArgs;
 pub use options::{GlobalArgs, NoTests, SandboxMode, SubmissionArgs, TestArgs, WorldArgs};
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
 pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs};
+pub use paths::CommandPaths;
 pub use replay::ReplayArgs;
 pub use run::RunArgs;
 pub use sessions::{CompareArgs, HistoryArgs, MergeArgs, ReportArgs, ShowArgs};
@@ -94,6 +96,9 @@ pub struct Cli {
     /// The options that every command accepts.
     #[command(flatten)]
     pub global: GlobalArgs,
+    /// The files that the command writes and reads.
+    #[arg(skip)]
+    pub paths: CommandPaths,
 }
 
 /// Parses a command line and the environment variables. The first of `words` is the program name.
@@ -113,7 +118,8 @@ where
     let typed = CommandLineParts::from_matches(&command, &matches);
     let (_, sub_matches) = matches.subcommand().expect("a command is required");
     let sub_matches = sub_matches.clone();
-    let mut cli = Cli::from_arg_matches_mut(&mut matches)?;
+    let paths = CommandPaths::from_matches(&matches);
+    let mut cli = Cli { paths, ..Cli::from_arg_matches_mut(&mut matches)? };
     if let Some(submission) = cli.command.submission() {
         SubmissionSources::from_matches(&sub_matches).resolve(submission)?;
     }

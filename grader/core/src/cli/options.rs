@@ -33,8 +33,8 @@ pub struct GlobalArgs {
     pub quiet: bool,
     /// Read the settings from this file
     ///
-    /// By default, `grader` uses the first `grader.toml` that it finds in the current folder or in
-    /// a parent folder.
+    /// By default, `grader` looks for `grader.toml` in the current folder and its parent folders.
+    /// In a CI job, a course's file must be specified with this option.
     #[arg(long, global = true, env = "GRADER_CONFIG", value_name = "FILE", hide_env_values = true)]
     pub config: Option<PathBuf>,
     /// Use this profile from the settings file
@@ -43,6 +43,13 @@ pub struct GlobalArgs {
     #[arg(long, global = true, env = "GRADER_PROFILE", value_name = "NAME")]
     #[arg(hide_env_values = true)]
     pub profile: Option<String>,
+    /// Show hidden tests even in a CI job
+    ///
+    /// In a CI job, the log and the reports leave out the course's hidden tests. Use this option if
+    /// only the course staff can read the job.
+    #[arg(long, global = true, env = "GRADER_SHOW_HIDDEN", hide_env_values = true)]
+    #[arg(value_parser = BoolishValueParser::new())]
+    pub show_hidden: bool,
     /// Folder that stores the results of earlier `grader run` commands
     ///
     /// The default is `~/.local/state/grader/history`.

@@ -38,8 +38,7 @@ pub(super) fn plan_rerun(
         )));
     };
     let report = store.read_report(&latest)?;
-    let passed = [TestVerdict::Pass, TestVerdict::NotImplemented];
-    let not_passed = || report.tests().filter(|test| !passed.contains(&test.verdict));
+    let not_passed = || report.tests().filter(|test| test.verdict != TestVerdict::Pass);
     let rerun_ids: BTreeSet<String> = not_passed().map(|test| test.id.clone()).collect();
     if rerun_ids.is_empty() {
         terminal::warn(&format!(
@@ -48,7 +47,8 @@ pub(super) fn plan_rerun(
         ));
         return TestPlan::new(args, &base.settings);
     }
-    let undetermined = not_passed().filter(|test| test.failed == 0).count() as u64;
+    let undetermined =
+        not_passed().filter(|test| test.verdict == TestVerdict::Undetermined).count() as u64;
     if undetermined > 0 {
         let (failed, undetermined) =
             (plural(rerun_ids.len() as u64 - undetermined, "test"), count(undetermined));

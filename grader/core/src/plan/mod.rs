@@ -41,7 +41,7 @@ use command::ServerSpec;
 use environment::RunEnvironment;
 use jobs::Jobs;
 use scoring::ScoringRules;
-use select::Selection;
+use select::{Coverage, Selection};
 use submission::{GoPackage, Source};
 use toolkit::Toolkit;
 
@@ -60,9 +60,11 @@ pub struct BaseConfig {
     pub start_date: StartDate,
     /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
-    /// Whether the output goes to the log of a GitHub Actions job. People read that log on other
-    /// machines, where the paths of this machine do not exist.
+    /// Whether the output goes to a CI job. Students may read that output, and they read it on
+    /// other machines, where the paths of this machine do not exist.
     pub has_remote_readers: bool,
+    /// Whether hidden tests are shown even in a CI job.
+    pub(crate) shows_hidden: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
     pub hidden_tests: scoring::TestPatterns,
     /// The options that specify the submission as the user gave it, if the submission was unpacked
@@ -119,7 +121,8 @@ impl BaseConfig {
             detail,
             start_date,
             for_debugger: false,
-            has_remote_readers: false,
+            has_remote_readers: protocol::is_ci(),
+            shows_hidden: args.show_hidden,
             upload_options: OnceLock::new(),
             working_dir: folder,
             toolkit_override,
@@ -258,10 +261,10 @@ impl BaseConfig {
             let effective = self.settings.build.changes.entry(id.clone()).or_insert(test.clone());
             if effective.scenario != test.scenario {
                 let id = id.escape_debug();
-                terminal::warn(&format!(
-                    "your own test `{id}` is skipped, because the course's settings already use \
+                return Err(Stop::usage(format!(
+                    "your own test `{id}` cannot run, because the course's settings already use \
                      this name. Rename your test in your `grader.toml`"
-                ));
+                )));
             }
         }
         Ok(())
@@ -299,36 +302,10 @@ impl BaseConfig {
             && package.is_some_and(|package| self.working_dir.join("src").starts_with(package))
     }
 
-    /// Prints a hint if the working directory contains a course's settings file that is not in use.
-    pub fn hint_at_course(&self) {
-        const COURSE_FILE: &str = reports::replay::COURSE_SETTINGS;
-        let is_explicit = self.settings.file.as_ref().is_some_and(|file| file.is_explicit);
-        if !is_explicit
-            && !self.settings.build.has_course_definitions()
-            && self.working_dir.join(COURSE_FILE).is_file()
-        {
-            terminal::tell(&format!(
-                "note: to use your course's own tests and limits, add `--config {COURSE_FILE}` to \
-                 the command\n"
-            ));
-        }
-    }
-
-    /// Warns if there is a settings file next to the submission that is not used, because the user
-    /// may expect that file to apply.
-    pub fn warn_about_unused_settings(&self, source: &Source) {
-        let Some(package) = source.package() else { return };
-        let Some(nearby_file) = Settings::nearest_file(&package.path) else { return };
-        let in_use = self.settings.file.as_ref();
-        let in_use = in_use.and_then(|file| file.path.canonicalize().ok());
-        if nearby_file.canonicalize().ok() != in_use && package.path != self.working_dir {
-            let nearby_file = nearby_file.display();
-            terminal::warn(&format!(
-                "the settings file `{nearby_file}` is not used, because `grader` searches only the \
-                 current folder and its parent folders, or because `--config` specifies another \
-                 file. To use this file, pass it with `--config`"
-            ));
-        }
+    /// Returns whether the output must not show the course's hidden tests, because students may
+    /// read it.
+    pub fn hides_tests(&self) -> bool {
+        self.has_remote_readers && !self.shows_hidden && !self.hidden_tests.is_empty()
     }
 }
 
@@ -400,8 +377,15 @@ impl RunPlan {
             TestPlan::new(args.tests, settings)?
         };
         tests.shard = shard.unwrap_or(Shard::ALL);
-        tests.selection.selects_whole_labs = gives_points;
         let scoring = ScoringRules::new(settings)?;
+        tests.selection.is_other_language = source.package().is_none();
+        tests.selection.coverage = if gives_points {
+            Coverage::ForPoints
+        } else if protocol::is_ci() || shard.is_some() || scoring.has_point_settings {
+            Coverage::StartedLabs
+        } else {
+            Coverage::MainContracts
+        };
         // Trusted code may run without isolation. The first run of each test is isolated anyway, so
         // trusting the code only matters if there are further runs.
         let has_more_runs = tests.count > 1 || tests.explore.is_some();

@@ -176,7 +176,7 @@ impl TestPatterns {
 
     /// Returns the patterns of all tests that are hidden from students, either permanently or until
     /// a later time.
-    pub(super) fn ever_hidden(settings: &Settings) -> Result<Self> {
+    pub fn ever_hidden(settings: &Settings) -> Result<Self> {
         let ScoringRules { hidden_tests, after_due_date, after_published, .. } =
             ScoringRules::new(settings)?;
         Ok(Self([hidden_tests.0, after_due_date.0, after_published.0].concat()))

@@ -27,10 +27,29 @@ pub struct Selection {
     pub only_ids: Option<BTreeSet<String>>,
     /// Whether to run the exploration suites, regardless of the other criteria.
     pub includes_exploration: bool,
-    /// Whether a lab name selects all required suites of the lab, even if the submission does not
-    /// implement them. This is set when points are awarded, so that all submissions have the same
-    /// maximum score.
-    pub selects_whole_labs: bool,
+    /// Which matching suites are selected although the submission does not implement them.
+    pub coverage: Coverage,
+    /// Whether the submission is written in another language than Rust, so that it cannot implement
+    /// every suite.
+    pub is_other_language: bool,
+}
+
+/// Specifies which matching suites are selected although the submission does not implement them.
+/// Their tests fail. A suite or lab that the user specifies by name is always selected.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Coverage {
+    /// The suites of a lab's main contract, if the submission implements any part of that lab. This
+    /// is for the user's own work in progress.
+    #[default]
+    MainContracts,
+    /// All required suites of a lab, if the submission implements any part of that lab. An
+    /// untrusted submission then cannot avoid a suite by leaving out its contract.
+    StartedLabs,
+    /// Like `StartedLabs`, but regardless of the submission's language, and a substring or pattern
+    /// selects every match. All submissions then have the same maximum score.
+    ForPoints,
+    /// Every suite that concerns the course. This is for listing tests, not for running them.
+    Everything,
 }
 
 impl Selection {
@@ -45,8 +64,7 @@ impl Selection {
         Ok(Self { suites, test_pattern: test, ..Self::default() })
     }
 
-    /// Returns whether the user requested suites or tests by name. If so, a submission that does
-    /// not implement them fails.
+    /// Returns whether the user requested suites or tests by name.
     pub fn has_explicit_names(&self) -> bool {
         !self.suites.is_empty() || !self.names.is_empty()
     }
@@ -100,27 +118,73 @@ impl Selection {
         let selects_test =
             |name: &String| match catalogue.suites.iter().find(|suite| is_suite_id(suite, name)) {
                 Some(named_suite) => named_suite.id == suite.id,
-                None => lab_name_selects(catalogue, name, suite, self.selects_whole_labs)
-                    .unwrap_or_else(|| {
-                        test_name_contains(test, name)
-                            && (suite.implemented
-                                || !self.selects_only_implemented(catalogue, name))
-                    }),
+                None if catalogue.suites.iter().any(|suite| belongs_to_lab(suite, name)) => {
+                    let is_counted = suite.implemented && self.coverage != Coverage::ForPoints;
+                    belongs_to_lab(suite, name) && (is_counted || self.is_required(suite))
+                }
+                None => {
+                    let is_match = |test: &TestInfo| test_name_contains(test, name);
+                    is_match(test) && self.is_meant(catalogue, suite, name, is_match)
+                }
             };
         self.names.is_empty() || self.names.iter().any(selects_test)
     }
 
-    /// Returns whether `word` should select only tests that the submission implements. This is the
-    /// case if `word` matches at least one implemented test. Always returns `false` when points are
-    /// awarded, so that all submissions have the same maximum score.
-    fn selects_only_implemented(&self, catalogue: &Catalogue, word: &str) -> bool {
+    /// Returns whether a complete solution of the lab must implement `suite`.
+    fn is_required(&self, suite: &SuiteInfo) -> bool {
+        let needs_rust = Labs::all().iter().any(|lab| lab.starter.only_in_rust.contains(&suite.id));
+        let is_impossible = needs_rust && self.is_other_language;
+        !is_optional(suite) && (!is_impossible || self.coverage == Coverage::ForPoints)
+    }
+
+    /// Returns whether the user means the tests of `suite` with `text`, a substring or pattern that
+    /// matches them. `is_match` applies `text` to a test.
+    ///
+    /// A word such as `concurrent` also matches tests of other labs, which must not fail a
+    /// submission of this lab.
+    fn is_meant(
+        &self,
+        catalogue: &Catalogue,
+        suite: &SuiteInfo,
+        text: &str,
+        is_match: impl Fn(&TestInfo) -> bool,
+    ) -> bool {
         let is_implemented = |suite: &&SuiteInfo| {
             suite.implemented && !is_toolkit_suite(suite) && self.allows_suite(suite)
         };
-        let mut tests =
+        let mut implemented_tests =
             catalogue.suites.iter().filter(is_implemented).flat_map(|suite| &suite.tests);
-        !self.selects_whole_labs
-            && tests.any(|test| test_name_contains(test, word) && self.allows_test(test))
+        let mut words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
+        suite.implemented
+            || self.coverage == Coverage::ForPoints
+            || !self.suites.is_empty()
+            || self.is_expected(catalogue, suite)
+            || words.any(|word| is_suite_id(suite, word))
+            || !implemented_tests.any(|test| is_match(test) && self.allows_test(test))
+    }
+
+    /// Returns whether the submission should implement `suite`, because it has started the suite's
+    /// lab. See [`Coverage`].
+    fn is_expected(&self, catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
+        let labs = Labs::all().iter();
+        let mut labs = labs.filter(|lab| lab.has_suite(suite) && lab.is_implemented(catalogue));
+        labs.any(|lab| match self.coverage {
+            Coverage::MainContracts => suite.tests_kind(&lab.contracts[0]),
+            _ => self.is_required(suite),
+        })
+    }
+
+    /// Returns whether `suite` passes the criteria that apply to a whole suite.
+    fn covers(&self, catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
+        match &self.test_pattern {
+            _ if suite.implemented || self.has_explicit_names() || self.only_ids.is_some() => true,
+            Some(pattern) => self.is_meant(catalogue, suite, pattern.as_str(), |_| true),
+            None => match self.coverage {
+                Coverage::ForPoints => !is_unattempted(catalogue, suite),
+                Coverage::Everything => !is_unrelated(catalogue, suite),
+                _ => self.must_explore(suite) || self.is_meant(catalogue, suite, "", |_| true),
+            },
+        }
     }
 
     /// Returns the selected suites in catalogue order, each with only its selected tests. Returns
@@ -237,12 +301,11 @@ impl Selection {
     }
 
     fn select(&self, catalogue: &Catalogue) -> Vec<SuiteInfo> {
-        let is_left_out = if self.selects_whole_labs { is_unattempted } else { is_unrelated };
         catalogue
             .suites
             .iter()
             .filter(|suite| self.allows_suite(suite))
-            .filter(|suite| self.is_restricted() || !is_left_out(catalogue, suite))
+            .filter(|suite| self.covers(catalogue, suite))
             .map(|suite| SuiteInfo {
                 tests: suite
                     .tests
@@ -380,29 +443,6 @@ fn split_go_suite_id(suite: &SuiteInfo) -> Option<(&str, &str, &str)> {
 /// Returns whether `name` is the ID of `suite`. Case is ignored, because many courses write `2A`.
 fn is_suite_id(suite: &SuiteInfo, name: &str) -> bool {
     suite.id.eq_ignore_ascii_case(name)
-}
-
-/// Returns whether the lab name `name` selects `suite`, or `None` if `name` is not the name of a
-/// lab.
-///
-/// A lab name selects the lab's suites that the submission implements. If the submission implements
-/// none of them, or if `whole_lab` is set, the name selects all of the lab's required suites.
-///
-/// With `whole_lab`, optional suites are never selected, so that all submissions have the same
-/// maximum score.
-fn lab_name_selects(
-    catalogue: &Catalogue,
-    name: &str,
-    suite: &SuiteInfo,
-    whole_lab: bool,
-) -> Option<bool> {
-    let lab_suites = || catalogue.suites.iter().filter(|suite| belongs_to_lab(suite, name));
-    lab_suites().next()?;
-    if is_optional(suite) && (whole_lab || !suite.implemented) {
-        return Some(false);
-    }
-    let is_implemented = lab_suites().any(|suite| suite.implemented);
-    Some(belongs_to_lab(suite, name) && (whole_lab || suite.implemented == is_implemented))
 }
 
 /// Returns whether `suite` is optional, which means that a solution to the lab is complete without

@@ -7,6 +7,7 @@ use runner::RunResult;
 
 use super::evidence::EvidenceStore;
 use crate::exit::{Result, Stop, WRITE_FAILED};
+use crate::plan::scoring::TestPatterns;
 
 /// The folder for the logs of failed runs. The default folder is created when the first log is
 /// saved.
@@ -19,6 +20,8 @@ pub struct LogFolder {
     write_error: Option<String>,
     /// Saves the timelines and the files of runs that cannot be repeated.
     pub evidence: EvidenceStore,
+    /// The tests for which nothing is saved, because students may get the folder.
+    pub hidden_tests: TestPatterns,
 }
 
 impl LogFolder {
@@ -48,7 +51,8 @@ impl LogFolder {
     }
 
     fn new(folder: PathBuf) -> Self {
-        Self { folder, has_logs: false, write_error: None, evidence: EvidenceStore::default() }
+        let (evidence, hidden_tests) = Default::default();
+        Self { folder, has_logs: false, write_error: None, evidence, hidden_tests }
     }
 
     /// Returns the path of the log folder, which may not exist yet.
@@ -69,6 +73,9 @@ impl LogFolder {
     /// Writes the log of a failed run of `test` to `file`. Next to the log, also saves the run's
     /// timeline and files (see [`EvidenceStore`]), and any HTML pages from the course's tester.
     pub fn save(&mut self, test: &str, file: &Path, result: &RunResult) {
+        if self.hidden_tests.is_match(test) {
+            return;
+        }
         let write_result: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
             result.log.write_to(file)?;
             self.evidence.save(test, file, result)?;

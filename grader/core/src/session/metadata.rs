@@ -1,11 +1,15 @@
 //! Builds the session metadata for a report: the tool version, the sandbox and the submission.
 
+use std::path::Path;
+
 use confine::protection::{Kind, Protection};
 use confine::{Mode, Sandbox, children};
-use protocol::Clock;
+use jiff::Timestamp;
+use protocol::{Clock, Policy};
 use reports::sandbox::Protection as Reported;
 
 use crate::build::Harness;
+use crate::files::absolute;
 use crate::plan::BaseConfig;
 use crate::plan::submission::Source;
 
@@ -85,5 +89,27 @@ pub fn submission_info(
     reports::SubmissionInfo {
         name: harness.catalogue.submission.clone(),
         path: base.reported_path(source).map(|path| path.to_string_lossy().into_owned()),
+    }
+}
+
+/// Returns the metadata for the report on a submission that cannot be tested. `path` is the path of
+/// the submission, as the user specified it.
+pub fn without_runs(path: &Path) -> reports::Session {
+    let path = path.canonicalize().unwrap_or_else(|_| absolute(path));
+    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    reports::Session {
+        tool: tool_info(),
+        seed: 0,
+        clock: Clock::Sim,
+        policy: Policy::default(),
+        submission: reports::SubmissionInfo {
+            name,
+            path: Some(path.to_string_lossy().into_owned()),
+        },
+        started: Timestamp::now(),
+        logs: None,
+        sandbox: None,
+        notes: Vec::new(),
+        subjects: Vec::new(),
     }
 }

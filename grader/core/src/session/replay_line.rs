@@ -57,7 +57,7 @@ impl RunOrigin {
             source_options: base.upload_options.get().cloned().unwrap_or_else(|| source.options()),
             toolkit,
             config: config.map(Path::to_owned),
-            is_portable: base.has_remote_readers || protocol::is_ci(),
+            is_portable: base.has_remote_readers,
             is_sandbox_off: base.sandbox.mode() == Mode::Off,
             date: source.has_date().then_some(base.start_date),
             exploration_isolation: harness

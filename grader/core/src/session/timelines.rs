@@ -22,6 +22,7 @@ use super::Session;
 use super::hang_tracker::is_hang;
 use super::logs::run_file_stem;
 use super::queue::Job;
+use crate::plan::scoring::TestPatterns;
 use crate::trace::TraceFile;
 
 /// Maximum number of failure timelines for one test. The first listed failures are chosen.
@@ -32,9 +33,15 @@ const MAX_TIMELINES_PER_SESSION: usize = 12;
 /// Saves timelines for the failures of `report` in `folder`, and records their paths in the report.
 ///
 /// A test with a failure timeline also gets two timelines for comparison: one of a passed run, and
-/// one of a second run with the test's first listed failure. Runs that hang get no timeline. An
-/// error becomes a note in the report. `cancel` stops the work early.
-pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
+/// one of a second run with the test's first listed failure. Runs that hang and `hidden_tests`
+/// get no timeline. An error becomes a note in the report. `cancel` stops the work early.
+pub fn save_timelines(
+    report: &mut Report,
+    session: &Session,
+    folder: &Path,
+    hidden_tests: &TestPatterns,
+    cancel: &CancelToken,
+) {
     let start = Instant::now();
     let mut remaining = MAX_TIMELINES_PER_SESSION;
     let mut errors = Vec::new();
@@ -43,7 +50,7 @@ pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, can
         let Some(index) = session.tests.iter().position(|planned| planned.id == test.id) else {
             continue;
         };
-        if session.tests[index].clock == Clock::Real {
+        if session.tests[index].clock == Clock::Real || hidden_tests.is_match(&test.id) {
             continue;
         }
         let recorder = TimelineRecorder { session, test: index, folder, cancel, cpu_time };

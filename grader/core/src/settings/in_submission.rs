@@ -13,10 +13,11 @@ use std::path::Path;
 
 use toml::{Table, Value};
 
+use super::discovery::{files_above, read_table, submission_of};
 use super::{FILE_NAME, Settings, TestChange, TestSettings, profile};
 use crate::exit::{Result, Stop};
 use crate::files::Links;
-use crate::{package, terminal};
+use crate::terminal;
 
 /// The keys that a submission's settings file may set. They only select runs and control the
 /// output. None of them refers to another file, starts a program or affects points.
@@ -49,15 +50,9 @@ fn has_only_scenarios(file: &Table) -> bool {
     tests.is_some_and(|tests| tests.values().all(|test| test.as_table().is_some_and(is_scenario)))
 }
 
-/// Returns whether `file` is inside a submission and contains nothing except tests that the
-/// submission's author defined. The course's settings file in a parent folder still applies in that
-/// case.
+/// Returns whether `file` contains nothing except tests that the submission's author defined.
 pub(super) fn has_only_author_tests(file: &Path) -> bool {
-    let table =
-        super::read_text(file, Links::Refused).ok().and_then(|text| text.parse::<Table>().ok());
-    let has_only_tests = |table: Table| table.len() == usize::from(has_only_scenarios(&table));
-    table.is_some_and(has_only_tests)
-        && file.parent().and_then(package::enclosing_submission).is_some()
+    read_table(file).is_some_and(|table| table.len() == usize::from(has_only_scenarios(&table)))
 }
 
 impl Settings {
@@ -65,8 +60,8 @@ impl Settings {
     /// keyed by test ID. The submission is in `folder`.
     pub(crate) fn author_tests(&self, folder: &Path) -> Result<BTreeMap<String, TestChange>> {
         let explicit_file = self.file.as_ref().filter(|file| file.is_explicit);
-        let file = super::files_above(folder).next().filter(|file| {
-            file.parent().and_then(package::enclosing_submission).is_some()
+        let file = files_above(folder).next().filter(|file| {
+            submission_of(file).is_some()
                 && explicit_file.is_none_or(|explicit_file| {
                     explicit_file.path.canonicalize().ok() != file.canonicalize().ok()
                 })
@@ -86,15 +81,13 @@ impl Settings {
     }
 }
 
-/// Validates `text`, the contents of the settings file `file` inside the submission `package`.
-/// Prints a note that lists the keys that the file sets.
-///
-/// # Errors
-/// Returns a one-line error with the file name and the keys if the file sets keys that are not
-/// allowed.
-pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Result<()> {
-    // Invalid TOML is ignored here, because it is reported when the settings are parsed.
-    let Ok(table) = text.parse::<Table>() else { return Ok(()) };
+/// Returns the keys of `table` that a file inside a submission may not set.
+pub(super) fn refused_keys(table: &Table) -> Vec<&String> {
+    partition_keys(table).1
+}
+
+/// Splits the keys of `table` into those that a file inside a submission may set, and the rest.
+fn partition_keys(table: &Table) -> (Vec<&String>, Vec<&String>) {
     // The file may set `isolation` only to `full`. Even `full` is refused if the file has a
     // profile, because a profile could lower the isolation again.
     let is_full_isolation = table.get("isolation").and_then(Value::as_str) == Some("full")
@@ -105,9 +98,21 @@ pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Res
     let profiles = table.get(profile::PROFILE_KEY).and_then(Value::as_table);
     let in_profiles = profiles.into_iter().flat_map(Table::values).filter_map(Value::as_table);
     let keys = table.keys().filter(|key| *key != profile::PROFILE_KEY || profiles.is_none());
-    let keys = keys.filter(|key| *key != TESTS_KEY || !has_only_scenarios(&table));
+    let keys = keys.filter(|key| *key != TESTS_KEY || !has_only_scenarios(table));
     let keys: BTreeSet<&String> = keys.chain(in_profiles.flat_map(Table::keys)).collect();
-    let (allowed, refused): (Vec<&String>, Vec<&String>) = keys.into_iter().partition(is_allowed);
+    keys.into_iter().partition(is_allowed)
+}
+
+/// Validates `text`, the contents of the settings file `file` inside the submission `package`.
+/// Prints a note that lists the keys that the file sets.
+///
+/// # Errors
+/// Returns a one-line error with the file name and the keys if the file sets keys that are not
+/// allowed.
+pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Result<()> {
+    // Invalid TOML is ignored here, because it is reported when the settings are parsed.
+    let Ok(table) = text.parse::<Table>() else { return Ok(()) };
+    let (allowed, refused) = partition_keys(&table);
     let format_keys = |keys: &[&String]| {
         let keys: Vec<String> =
             keys.iter().map(|key| format!("`{}`", key.escape_debug())).collect();
@@ -138,16 +143,6 @@ pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Res
         ));
     }
     Ok(())
-}
-
-/// Returns the warning that `file` is ignored, because the submission's author may have written it.
-pub(super) fn ignored_file_warning(file: &Path) -> String {
-    format!(
-        "the settings file `{}` is ignored, because the submission's author may have written the \
-         file, and it could change the grading results. If you trust the file, pass it with \
-         `--config`",
-        file.display()
-    )
 }
 
 #[cfg(test)]

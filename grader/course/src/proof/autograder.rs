@@ -12,6 +12,7 @@ use crate::grading_time::{Estimate, Platform};
 use crate::lab::Labs;
 use crate::language::Language;
 use crate::plan::scoring::ScoringRules;
+use crate::plan::select::Coverage;
 use crate::plan::submission::Source;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::settings::Settings;
@@ -33,7 +34,7 @@ pub fn check_settings(
     language: Option<&Language>,
 ) -> Result<TestPlan> {
     let mut tests = TestPlan::new(TestArgs::default(), settings)?;
-    tests.selection.selects_whole_labs = true;
+    tests.selection.coverage = Coverage::ForPoints;
     tests.reject_fail_fast()?;
     tests.environment.limits.check(catalogue)?;
     let scoring = ScoringRules::new(settings)?;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use minijinja::{Value, context};
 use reports::score::Flaky;
-use reports::units;
+use reports::{replay, units};
 
 use super::draft::File;
 use super::installer::Installer;
@@ -13,8 +13,10 @@ use super::project::{Project, ProjectKind};
 use super::template::render;
 use super::{bundle, course, devcontainer, gradescope, update};
 use crate::cli::CiService;
+use crate::cli::values::Count;
 use crate::exit::{Result, Stop};
 use crate::grading_time::{Platform, fitting_count};
+use crate::plan::scoring::TestPatterns;
 use crate::settings::{FILE_NAME, ProofSettings, Settings};
 
 /// Path of the toolkit archive that the GitHub and GitLab workflows install.
@@ -202,53 +204,55 @@ pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
     let Installer { project, settings, hidden_tests, .. } = installer;
     let mut files = install_files(installer, INSTALL_SCRIPT_PATH).to_vec();
     files.push(export_ignore(ARCHIVE_PATH));
-    if needs_course_copy(installer) {
-        hidden_tests.check_workflow(project)?;
-        let suites = workflow_suites(installer);
-        let course = course::workflow_files(
-            &default_settings(project, settings)?,
-            settings,
-            hidden_tests,
-            &suites,
-        )?;
+    if needs_course_copy(settings)? {
+        let course = if project.kind == ProjectKind::GoCourse {
+            course::go_workflow_files(settings)?
+        } else {
+            hidden_tests.check_workflow(project)?;
+            let defaults = default_settings(project, settings)?;
+            course::workflow_files(&defaults, settings, hidden_tests, &workflow_suites(installer))?
+        };
         files.extend(prefix_paths("ci/course", &course));
     }
     Ok(files)
 }
 
+/// The grading settings that a workflow does not read from a file. They are options of its command,
+/// or they do not affect whether a test passes.
+const KEYS_WITHOUT_COPY: [&str; 5] = ["count", "late", "points", "session-time", "suite"];
+
 /// Returns whether the workflows need a copy of the course's settings and labs.
-fn needs_course_copy(Installer { project, settings, .. }: &Installer<'_>) -> bool {
-    project.kind != ProjectKind::GoCourse && settings.build.has_course_definitions()
+pub fn needs_course_copy(settings: &Settings) -> Result<bool> {
+    let table = course::grading_settings(settings)?.unwrap_or_default();
+    Ok(settings.build.has_course_definitions()
+        || table.keys().any(|key| !KEYS_WITHOUT_COPY.contains(&key.as_str())))
 }
 
-/// Returns the suites that the workflows run. These are the starter's suites and the graded suites
-/// that contain a public scenario of the course. If the settings select some of the starter's
-/// suites for grading, the starter's other suites are left out.
+/// Returns the suites that the workflows run. These are the suites that the course grades and does
+/// not hide. If there are no such suites, these are the starter's suites.
 fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
-    let mut suites = installer.project.suites();
-    let is_graded = |id: &&str| installer.settings.suite.iter().any(|graded| graded == id);
-    if suites.iter().any(is_graded) {
-        suites.retain(is_graded);
-    }
-    let public =
-        installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden_tests.contains(id));
-    for suite in public.filter_map(|(id, _)| id.split('/').next()).filter(is_graded) {
-        if !suites.contains(&suite) {
-            suites.push(suite);
-        }
-    }
-    suites
+    let graded = installer.settings.suite.iter().map(String::as_str);
+    let suites: Vec<&str> = graded.filter(|id| !installer.hidden_tests.contains(id)).collect();
+    if suites.is_empty() { installer.project.suites() } else { suites }
 }
 
 fn workflow_files(path: &str, text: &str, installer: &Installer<'_>) -> Result<Vec<File>> {
-    let config = if needs_course_copy(installer) { "--config ci/course/grader.toml " } else { "" };
-    let suites = workflow_suites(installer);
-    let options = match installer.project.kind {
-        // Use a low count, because this workflow runs the Go tests in the student's repository.
-        // There are many of those tests, and they take longer than the toolkit's tests.
-        ProjectKind::GoCourse => "--count 5".to_owned(),
-        _ => format!("{config}--suite {} --count 20", suites.join(",")),
-    };
+    let Installer { project, settings, .. } = installer;
+    let mut options = Vec::new();
+    if needs_course_copy(settings)? {
+        options.extend(["--config".to_owned(), replay::COURSE_SETTINGS.to_owned()]);
+    }
+    let is_go = project.kind == ProjectKind::GoCourse;
+    if is_go {
+        options.extend(["--tests", "."].map(str::to_owned));
+    }
+    // The hidden tests of a Go course are unknown here, and a suite may contain no other tests.
+    if !is_go || (!settings.suite.is_empty() && TestPatterns::ever_hidden(settings)?.is_empty()) {
+        options.extend(["--suite".to_owned(), workflow_suites(installer).join(",")]);
+    }
+    // A Go course has many tests, and they take longer than the toolkit's tests.
+    let count = settings.count.map_or(if is_go { 5 } else { 20 }, Count::get);
+    let options = format!("{} --count {count}", options.join(" "));
     let values = context! { script => INSTALL_SCRIPT_PATH, options, ..installer.template_values() };
     Ok([vec![File::new(path, render(text, values))], shared_workflow_files(installer)?].concat())
 }

@@ -8,7 +8,7 @@ use backend::work::{Files, Rules};
 use go_labs::build::carried::Carried;
 use go_labs::plan::course::Course;
 use minijinja::context;
-use toml::Table;
+use toml::{Table, Value};
 
 use super::draft::File;
 use super::hidden::HiddenTests;
@@ -16,6 +16,7 @@ use super::{name, template};
 use crate::exit::{Result, Stop};
 use crate::lab::{self, Labs, course, is_valid_name};
 use crate::package::enclosing_submission;
+use crate::plan::scoring::TestPatterns;
 use crate::settings::{self, FILE_NAME, Settings};
 
 macro_rules! templates {
@@ -78,7 +79,7 @@ pub fn lab_files_for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>>
 
 /// The settings keys that are copied to an autograder, separated by spaces. These keys affect
 /// grades and do not refer to files.
-const GRADING_KEYS: &str = "build clock count explore hidden late limits points policy results \
+const GRADING_KEYS: &str = "build clock count explore go hidden late limits points policy results \
                        seed session-time suite suite-time-limit suites test tests";
 
 /// Returns the entries of the course's settings that are copied to an autograder, or `None` if
@@ -94,6 +95,11 @@ pub(super) fn grading_settings(settings: &Settings) -> Result<Option<Table>> {
     let mut course_table = course_table
         .map_err(|error| usage_error(format!("is not valid TOML: {}", error.message())))?;
     course_table.retain(|key, _| GRADING_KEYS.split(' ').any(|grading_key| grading_key == key));
+    if let Some(Value::Table(go)) = course_table.get_mut("go") {
+        go.retain(|key, _| key != "tests" && key != "toolchain");
+    }
+    course_table
+        .retain(|key, value| key != "go" || value.as_table().is_some_and(|go| !go.is_empty()));
     if settings.suite.is_empty() && may_have_new_suites(settings) {
         let example = r#"`suite = ["part2", "regressions"]`"#;
         return Err(Stop::usage(format!(
@@ -131,6 +137,22 @@ pub(super) fn workflow_files(
         table,
         settings.build.labs.iter().filter(|folder| !hidden.contains_folder(folder)),
     )
+}
+
+/// Returns the settings file for a CI workflow of a course in Go. The workflow runs the tests in
+/// the student's repository, which lacks the hidden tests, so their settings are removed.
+pub(super) fn go_workflow_files(settings: &Settings) -> Result<Vec<File>> {
+    let mut table = grading_settings(settings)?.unwrap_or_default();
+    let hidden = TestPatterns::ever_hidden(settings)?;
+    if !hidden.is_empty() {
+        for key in ["hidden", "results", "points", "suite", "test"] {
+            table.remove(key);
+        }
+        if let Some(Value::Table(tests)) = table.get_mut("tests") {
+            tests.retain(|id, _| !hidden.is_match(id));
+        }
+    }
+    Ok(vec![File::new(FILE_NAME, table.to_string())])
 }
 
 /// Returns copies of the files in the folders `labs`, together with a settings file. The settings

@@ -41,7 +41,7 @@ impl HiddenTests {
     /// Finds the tests, suites and folders that the course hides. This may build the course's
     /// judge.
     pub fn find(base: &BaseConfig) -> Result<Self> {
-        if base.hidden_tests.is_empty() || !base.settings.build.has_course_definitions() {
+        if base.hidden_tests.is_empty() {
             return Ok(Self::default());
         }
         build::with_builder(BuildFor::Submissions(&[]), base, &Interrupt::listen()?, |builder| {

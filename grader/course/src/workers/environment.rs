@@ -13,6 +13,7 @@ pub use crate::build::backends::Builder;
 use crate::build::{self, Harness, Needs};
 use crate::exit::Result;
 use crate::grading::Grading;
+use crate::plan::scoring::TestPatterns;
 use crate::plan::submission::Source;
 use crate::plan::{BaseConfig, TestPlan};
 use crate::progress::ProgressReporter;
@@ -147,7 +148,13 @@ impl Environment<'_> {
         real_clock.resolve_disputes(&mut report, self.base.settings.go.disputes, reporter);
         if options.save_timelines {
             let _core = holder.take_for(Load::Core);
-            timelines::save_timelines(&mut report, &session, &folder, cancel);
+            timelines::save_timelines(
+                &mut report,
+                &session,
+                &folder,
+                &TestPatterns::default(),
+                cancel,
+            );
         }
         Ok(report)
     }

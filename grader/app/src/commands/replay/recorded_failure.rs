@@ -46,7 +46,7 @@ pub(super) fn find_failure(
     };
     let (test, failure) = select_failure(&report, args, &name)?;
     let words = replay::words(&failure.replay).unwrap_or_default();
-    let Ok(Cli { command: Command::Replay(mut recorded), global }) = cli::parse(words) else {
+    let Ok(Cli { command: Command::Replay(mut recorded), global, .. }) = cli::parse(words) else {
         let line = &failure.replay;
         return Err(setup_error(format!(
             "the report ({name}) contains an invalid replay command: {line}"

@@ -6,7 +6,7 @@ use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
 use reports::{Report, Shard};
 
-use super::{RunCommand, other_labs};
+use super::RunCommand;
 use crate::build::Harness;
 use crate::cli::values::Seed;
 use crate::commands::next_step;
@@ -42,19 +42,17 @@ impl RunCommand<'_> {
         let advice = go_advice.or_else(|| {
             terminal::is_watched().then(|| next_step::suggest(report, plan.tests.count, suites))
         });
-        let advice = advice.filter(|_| is_complete && base.detail != Detail::Failures);
+        let advice = advice
+            .filter(|_| is_complete && base.detail != Detail::Failures && !base.hides_tests());
         let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
         let write_result = outputs.write(report, &plan.scoring);
+        let shown = outputs.visible(report, &plan.scoring);
         // Do not store a session without runs in the history. It has no test results, and would
         // hide the previous session.
         let is_saved = part.is_none()
             && plan.saves_history
             && report.totals.runs > 0
-            && save_to_history(report, base);
-        let mut shown = outputs.for_screen(report, &plan.scoring);
-        if !plan.tests.selection.has_explicit_names() && report.score.is_none() {
-            other_labs::omit(&mut shown, &harness.catalogue);
-        }
+            && save_to_history(&shown, base);
         let print_result = self.print_report(&shown, is_saved, &advice);
         if let (Some(part), Some(path)) = (part, &plan.part_file) {
             // After an interrupt, leave out the end marker, so that `grader merge` sees that the
@@ -67,18 +65,6 @@ impl RunCommand<'_> {
             terminal::tell(&format!("saved the results of shard {shard} in `{path}`\n"));
         }
         write_result.and(print_result)?;
-        // Warn about requested tests that the package lacks. They affect the exit code, but the
-        // short report does not list them.
-        let absent = report.totals.absent;
-        if base.detail == Detail::Failures
-            && plan.tests.selection.has_explicit_names()
-            && absent > 0
-        {
-            terminal::warn(&format!(
-                "the submission does not implement the API for {} that you selected",
-                plural(absent, "test")
-            ));
-        }
         terminal::tell(&advice);
         Ok(())
     }
