@@ -26,6 +26,11 @@ impl Report {
         report.suites.push(suite);
         report
     }
+
+    /// Returns whether the report comes from [`Report::for_failed_build`].
+    pub(crate) fn is_failed_build(&self) -> bool {
+        self.tests().any(|test| test.id == BUILD_TEST)
+    }
 }
 
 /// Returns a suite that says only that not all hidden tests passed.

@@ -243,6 +243,9 @@ fn failed_test_link(test: &TestView<'_>) -> FailedTest {
 /// Summarizes the report's verdicts in one line, for example
 /// `5 of 7 tests passed, 1 flaky, 1 fail`.
 fn headline(report: &Report) -> String {
+    if report.is_failed_build() {
+        return "the submission cannot be tested".to_owned();
+    }
     let totals = &report.totals;
     let tests = plural(totals.selected(), "test");
     let rest = totals.verdicts().filter(|(_, verdict, _)| *verdict != TestVerdict::Pass);

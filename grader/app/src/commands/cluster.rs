@@ -57,8 +57,8 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     if is_ci && matches!(command, Command::Run(_)) && !base.hidden_tests.is_empty() && !shows_hidden
     {
         return Err(Stop::usage(
-            "the result files of the shards would reveal the hidden tests to everybody who can read \
-             the CI jobs. If only the course staff can read them, add `--show-hidden`",
+            "the result files of the shards would reveal the hidden tests to everybody who can \
+             read the CI jobs. If only the course staff can read them, add `--show-hidden`",
         ));
     }
     if !typed.global.iter().any(|word| word == "--config") {

@@ -2,7 +2,6 @@
 //! override named limits.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Once;
 
 use protocol::{Catalogue, Limits, SuiteInfo, SuiteKind, TestInfo};
 use runner::Adjustment;
@@ -12,7 +11,6 @@ use crate::exit::{Result, Stop};
 use crate::lab::{self, Labs, NETWORK_SUITE, RAFT, is_valid_name};
 use crate::settings::{BuildSettings, FILE_NAME, TestChange};
 use crate::suggest::hint;
-use crate::terminal;
 
 /// Adds the course's scenarios to `catalogue` as tests. Returns the scenario and the limit
 /// overrides of each affected test, keyed by test ID.
@@ -20,9 +18,7 @@ pub(super) fn apply(
     catalogue: &mut Catalogue,
     settings: &BuildSettings,
 ) -> Result<BTreeMap<String, Adjustment>> {
-    // Warn only once, because grading a class calls this function for every submission.
-    static WARNED: Once = Once::new();
-    WARNED.call_once(|| warn_of_new_suites(catalogue, settings));
+    check_new_suites(catalogue, settings)?;
     let mut adjustments = BTreeMap::<String, Adjustment>::new();
     // A suite that is created for a scenario always tests Raft. Otherwise, adding a lab to the
     // course could change what an existing scenario tests.
@@ -68,10 +64,10 @@ pub(super) fn apply(
     Ok(adjustments)
 }
 
-/// Warns if a scenario creates a new suite whose name may be a typo. A typo is suspected if the
-/// name is similar to an existing suite, or if the course has no Raft lab. This is only a warning,
-/// because creating a new suite is valid.
-fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
+/// Returns an error if a scenario creates a new suite whose name may be a typo, because the test
+/// would then be missing from the intended suite. A typo is suspected if the name is similar to an
+/// existing suite, or if the course has no Raft lab.
+fn check_new_suites(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     let known_ids = || catalogue.suites.iter().map(|suite| &*suite.id);
     let has_raft = Labs::course_labs()
         .is_none_or(|course_labs| course_labs.with_bases().any(|lab| lab.name == RAFT));
@@ -81,13 +77,13 @@ fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
     for name in scenario_suites(settings).into_iter().filter(is_new) {
         let suggestion = hint(name, known_ids());
         if !suggestion.is_empty() || !has_raft {
-            terminal::warn(&format!(
-                "{FILE_NAME}: there is no suite `{name}`{suggestion}. The grader creates `{name}` \
-                 as a new suite of Raft scenario tests. If you want this new suite, add the line \
-                 `[suites.{name}]` to remove this warning"
-            ));
+            return Err(Stop::of_course(format!(
+                "{FILE_NAME}: there is no suite `{name}`{suggestion}. To create `{name}` as a new \
+                 suite of Raft scenario tests, add the line `[suites.{name}]`"
+            )));
         }
     }
+    Ok(())
 }
 
 /// Returns the IDs of the suites to which the course adds a scenario.
