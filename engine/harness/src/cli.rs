@@ -11,7 +11,7 @@ use protocol::{Clock, Isolation, Limits, Policy, Request};
 use runner::Ending;
 
 use crate::judge;
-use crate::{Harness, bench, list, serve};
+use crate::{Harness, bench, list, serve, setup};
 
 /// Exit code of `run --test` if the test failed or was cancelled.
 const EXIT_NOT_PASSED: u8 = 100;
@@ -55,12 +55,12 @@ struct RunArgs {
     /// Seed of every random choice; a fresh one by default.
     #[arg(long, value_name = "N", requires = "test")]
     seed: Option<u64>,
-    /// The clock: `sim` or `real`.
-    #[arg(long, default_value = "sim", requires = "test")]
-    clock: Clock,
+    /// The clock: `sim` or `real`; as for `grader run` by default.
+    #[arg(long, requires = "test")]
+    clock: Option<Clock>,
     /// The policy for which thread runs next: `fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`.
-    #[arg(long, default_value = "random", requires = "test")]
-    policy: Policy,
+    #[arg(long, requires = "test")]
+    policy: Option<Policy>,
     /// `full` for a process for each server, or `none` for one process.
     #[arg(long, default_value = "full", requires = "test")]
     isolation: Isolation,
@@ -83,13 +83,18 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         Command::Bench(args) => bench::main(harness, &args),
     };
     result.unwrap_or_else(|error| {
-        // A closed pipe is not an error. It happens with commands such as `list | head -1`.
-        if error.kind() == io::ErrorKind::BrokenPipe {
-            return ExitCode::SUCCESS;
-        }
         eprintln!("error: {error}");
         ExitCode::FAILURE
     })
+}
+
+/// Treats a write to a closed pipe as successful, as in `list | head -1`. The closed pipe then does
+/// not change the exit code.
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => result,
+    }
 }
 
 fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
@@ -101,10 +106,8 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         }
         serve::serve(harness);
     };
-    let has_name = |(suite, test): &(&labkit::Suite, &labkit::Test)| {
-        name == test.course_name || name == crate::full_id(suite, test)
-    };
-    let Some((suite, test)) = harness.tests().find(has_name) else {
+    let setup = setup::load(harness)?;
+    let Some(listed) = setup::find_test(&setup, &name) else {
         let message = format!(
             "there is no test `{name}`. Run this program with the `list` subcommand to see all \
              tests"
@@ -116,19 +119,19 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
     }
     let seed = args.seed.map_or_else(runner::secret::default_seed, Ok)?;
     let request = Request {
-        clock: suite.clock.unwrap_or(args.clock),
-        policy: args.policy,
+        clock: listed.suite.clock(args.clock.or(setup.clock).unwrap_or(Clock::Sim)),
+        policy: args.policy.or(setup.policy).unwrap_or_default(),
         vlevel: args.vlevel,
         trace: args.trace,
         limits: Limits { time_s: args.time_limit, ..Limits::default() },
-        ..Request::new(crate::full_id(suite, test), seed, runner::secret::nonce()?)
+        ..Request::new(&listed.test.id, seed, runner::secret::nonce()?)
     };
     eprintln!("{}: seed {seed}, {} clock", request.test, request.clock.name());
-    let result = judge::run(&request, suite, test, args.isolation, true)?;
+    let result = judge::run(request, listed, &setup, args.isolation, true)?;
     if let Some(record) = &result.record {
         let mut line = serde_json::to_string_pretty(record)?;
         line.push('\n');
-        io::stdout().write_all(line.as_bytes())?;
+        ignore_closed_pipe(io::stdout().write_all(line.as_bytes()))?;
     }
     Ok(match result.ending {
         Ending::Passed => ExitCode::SUCCESS,
@@ -161,6 +164,6 @@ fn print_list(harness: Harness, json: bool, suites_only: bool) -> io::Result<Exi
     } else {
         list::format_catalogue(&catalogue)
     };
-    output.write(text.as_bytes())?;
+    ignore_closed_pipe(output.write(text.as_bytes()))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -4,6 +4,7 @@ use std::env::VarError;
 use std::str::FromStr;
 
 use protocol::mark::Mark;
+use protocol::test_setup::TestSetup;
 use protocol::{Clock, Isolation, Policy};
 use thiserror::Error;
 
@@ -71,12 +72,14 @@ pub(crate) enum InvalidVariable {
 }
 
 impl Settings {
-    /// Reads the settings by calling `get_var`, which is `std::env::var` except in tests.
+    /// Reads the settings by calling `get_var`, which is `std::env::var` except in tests. The
+    /// variables override the course's settings in `setup`.
     ///
     /// # Errors
     /// Returns an error if a variable has an invalid value.
     pub(crate) fn read(
         get_var: impl Fn(&str) -> Result<String, VarError>,
+        setup: &TestSetup,
     ) -> Result<Self, InvalidVariable> {
         let settings = Self {
             seed: parse(&get_var, SEED_VAR, "a number from 0 to 2^64 - 1")?,
@@ -86,14 +89,18 @@ impl Settings {
                 "the fingerprint of a failed run, such as `3fa91c:1/50`. Copy the value from the \
                  replay command",
             )?,
-            clock: parse(&get_var, CLOCK_VAR, "`sim` or `real`")?.unwrap_or(Clock::Sim),
+            clock: parse(&get_var, CLOCK_VAR, "`sim` or `real`")?
+                .or(setup.clock)
+                .unwrap_or(Clock::Sim),
             policy: parse(
                 &get_var,
                 POLICY_VAR,
                 "`fifo`, `random`, `random:N`, `pct` or `pct:DEPTH:LENGTH`",
             )?
+            .or(setup.policy)
             .unwrap_or_default(),
             isolation: parse(&get_var, ISOLATION_VAR, "`auto`, `full` or `none`")?
+                .or(setup.isolation)
                 .unwrap_or_default(),
             count: parse(&get_var, COUNT_VAR, EXPECTED_COUNT)?.unwrap_or(1),
             vlevel: parse(&get_var, VLEVEL_VAR, "a number from 0 to 255")?.unwrap_or(0),
@@ -136,6 +143,7 @@ mod tests {
             |requested| {
                 if requested == name { Ok(value.into()) } else { Err(VarError::NotPresent) }
             },
+            &TestSetup::default(),
         )
     }
 

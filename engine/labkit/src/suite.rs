@@ -240,8 +240,8 @@ pub struct Test {
     pub knobs: Option<Knobs>,
     /// Whether the simulator may delay threads in this test even if [`Suite::delays`] is `false`.
     pub delays: bool,
-    /// Whether the test takes about a minute of wall-clock time. By default, `cargo test` ignores
-    /// such a test unless a filter selects it.
+    /// Whether the test takes about a minute of wall-clock time. `cargo test` in the toolkit's
+    /// repository ignores such a test by default. In a student's package, the test always runs.
     pub is_long: bool,
     /// The test function. It returns an error to fail the run.
     pub run: fn(&Context) -> Result<(), Failure>,

@@ -1,4 +1,4 @@
-//! Replaces this process with the test program that `grader` builds from the package.
+//! Replaces this process with the script that `grader` writes to start the tests.
 
 use std::convert::Infallible;
 use std::ffi::OsString;
@@ -11,31 +11,15 @@ use std::{env, fs};
 /// The exit code that libtest uses for a failure.
 const EXIT_FAILED: u8 = 101;
 
-/// Runs the suites of the package's labs, with the arguments of this process.
-///
-/// `_submission` is used only with the feature `linked`. Without that feature, `grader` finds the
-/// submission in the package's sources.
-pub fn main<S>(_submission: fn() -> S) -> ExitCode {
-    if is_debugged() {
-        eprintln!(
-            "note: this test program is optimized, which makes debugging difficult. For an \
-             unoptimized build, add `--features linked` to the cargo command"
-        );
-    }
-    let Err(error) = exec();
-    eprintln!(
-        "error: {error}.\nAlternatively, add `--features labtest/linked` to the cargo command. \
-         Cargo then builds the tests without `grader`."
-    );
+/// Asks `grader` for the script that starts the tests, and executes the script with the arguments
+/// of this process. `variables` are added to the script's environment. Returns only after an error.
+pub(crate) fn start_tests(variables: &[(&str, PathBuf)]) -> ExitCode {
+    let Err(error) = exec(variables);
+    eprintln!("error: {error}");
     EXIT_FAILED.into()
 }
 
-/// Like [`main`], but for a package that has a course's own labs in its `suite` folder.
-pub fn main_with<L, S>(_labs: &[L], submission: fn() -> S) -> ExitCode {
-    main(submission)
-}
-
-fn exec() -> Result<Infallible, String> {
+fn exec(variables: &[(&str, PathBuf)]) -> Result<Infallible, String> {
     let grader = grader();
     let mut build = Command::new(&grader);
     build.arg("test-program").args(env::var_os("CARGO_MANIFEST_DIR")).stderr(Stdio::inherit());
@@ -51,7 +35,8 @@ fn exec() -> Result<Infallible, String> {
         );
     }
     let program = path(output.stdout.trim_ascii_end().to_vec());
-    let error = Command::new(&program).args(env::args_os().skip(1)).exec();
+    let error =
+        Command::new(&program).args(env::args_os().skip(1)).envs(variables.iter().cloned()).exec();
     Err(format!(
         "cannot start the test program `{}`: {error}. Run `grader doctor` to check your setup",
         program.display()
@@ -76,9 +61,4 @@ fn grader() -> PathBuf {
 
 fn path(bytes: Vec<u8>) -> PathBuf {
     OsString::from_vec(bytes).into()
-}
-
-fn is_debugged() -> bool {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    status.lines().filter_map(|line| line.strip_prefix("TracerPid:")).any(|id| id.trim() != "0")
 }

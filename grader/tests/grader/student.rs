@@ -231,3 +231,25 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
         &["must have a `scenario`, and may have only a `description` in addition"],
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn cargo_test_applies_the_tests_and_limits_of_the_course() {
+    let lab = StudentLab::new(RUST_RAFT_FOLDER);
+    let scenario = "[tests.'part1/extra']\nscenario = 'servers 3; until 2s'";
+    for (settings, filter, code, expected) in [
+        (scenario, "part1", 0, "3 passed"),
+        ("[limits]\nrpc-limit = 5", ELECTION_TEST, 101, "RPCs"),
+        ("[suites.part2]\nlimits = { agreement-s = 0.001 }", "part2/consensus-no", 101, "0.001 s"),
+        ("suite-time-limit = 1", ELECTION_TEST, 101, "The limit is 1 s in total"),
+        ("clock = 'real'\n[limits]\ntime-limit = 0.1", "--show-output part1", 101, "real clock"),
+        ("suite = ['bank']", "--list", 0, "bank/few-transfers"),
+    ] {
+        lab.dir.write("grader.toml", settings);
+        let built = lab.grader("test-program .", PASSED);
+        let tests = Path::new(&built[built.rfind(" /").map_or(0, |space| space + 1)..]);
+        assert_contains_all(&lab.run(tests, "lab", filter, code), &[expected]);
+    }
+    lab.dir.write("grader.toml", "[suites.prat2]\nrpc-limit = 5");
+    assert_contains_all(&lab.grader("test-program .", USAGE), &["did you mean `part2`?"]);
+}

@@ -45,10 +45,6 @@ pub(crate) fn trials() -> Vec<Trial> {
             long_test_is_ignored_unless_selected_explicitly,
         ),
         check(
-            "cargo_test_ignores_a_suite_that_is_not_implemented",
-            cargo_test_ignores_a_suite_that_is_not_implemented,
-        ),
-        check(
             "cargo_test_ignores_a_failure_caused_by_machine_load",
             cargo_test_ignores_a_failure_caused_by_machine_load,
         ),
@@ -215,13 +211,6 @@ fn long_test_is_ignored_unless_selected_explicitly() {
         let (out, _) = stdout_and_stderr(&run_harness(words, &[]));
         assert!(out.contains("1 passed"), "{words:?}: {out}");
     }
-}
-
-fn cargo_test_ignores_a_suite_that_is_not_implemented() {
-    let output = run_harness(&["other/"], &[]);
-    let (out, _) = stdout_and_stderr(&output);
-    assert!(output.status.success(), "{output:?}");
-    assert!(out.contains("not implemented") && out.contains("1 ignored"), "{out}");
 }
 
 fn cargo_test_ignores_a_failure_caused_by_machine_load() {

@@ -127,6 +127,11 @@ const SUITES: &[Suite] = &[
             tiny_test("reads-everything", search_for_nonce),
             tiny_test("lists-its-files", |_| Err(Failure::check(open_files()?.join(" ")))),
             tiny_test("closes-its-streams", closes_its_streams),
+            tiny_test("reaches-todo", reaches_todo),
+            tiny_test("reaches-todo-too", reaches_todo),
+            tiny_test("sleeps-a-second", sleeps_a_second),
+            tiny_test("sleeps-a-second-too", sleeps_a_second),
+            tiny_test("sends-three-rpcs", sends_three_rpcs),
             Test { rpc_limit: Some(2), ..tiny_test("sends-too-much", sends_three_rpcs) },
             Test {
                 time_limit_s: 0.2,
@@ -206,6 +211,14 @@ const SUITES: &[Suite] = &[
 
 const fn tiny_test(id: &'static str, run: fn(&Context) -> Result<(), Failure>) -> Test {
     Test { id, course_name: "TestTiny", description: "behaves in one way", run, ..Test::DEFAULT }
+}
+
+fn reaches_todo(_: &Context) -> Result<(), Failure> {
+    run_in_thread(|| todo!("elect a leader"))
+}
+
+fn sleeps_a_second(_: &Context) -> Result<(), Failure> {
+    run_in_thread(|| thread::sleep(Duration::from_secs(1)))
 }
 
 fn check_failure(error: impl ToString) -> Failure {

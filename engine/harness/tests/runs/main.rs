@@ -14,6 +14,7 @@ mod commands;
 mod determinism;
 mod fixtures;
 mod nodes;
+mod passing;
 mod processes;
 mod reuse;
 mod verdicts;
@@ -40,6 +41,7 @@ fn main() -> ExitCode {
     let mut trials = nodes::trials();
     trials.extend(verdicts::trials());
     trials.extend(commands::trials());
+    trials.extend(passing::trials());
     trials.extend(determinism::trials());
     trials.extend(reuse::trials());
     let mut arguments = Arguments::from_args();

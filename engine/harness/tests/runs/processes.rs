@@ -43,18 +43,22 @@ pub(crate) fn failure_despite_load(result: &RunResult) -> Option<&Failure> {
     }
 }
 
-/// Runs this binary as the harness with the given arguments and environment variables, and returns
-/// its output. The caller's settings, such as `LAB_COUNT`, are not passed on.
-pub(crate) fn run_harness(args: &[&str], env: &[(&str, &str)]) -> Output {
-    Folder::default()
-        .isolate(&mut Command::new(std::env::current_exe().unwrap()))
+/// Returns a command that starts this binary as the harness, isolated in `folder`. The caller's
+/// settings, such as `LAB_COUNT`, are not passed on.
+pub(crate) fn harness_command(folder: &Folder) -> Command {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    folder
+        .isolate(&mut command)
         // The library path moves the memory mappings, on whose addresses some hash maps depend.
         .envs(std::env::var_os("LD_LIBRARY_PATH").map(|path| ("LD_LIBRARY_PATH", path)))
-        .args(args)
-        .env(AS_HARNESS, "1")
-        .envs(env.iter().copied())
-        .output()
-        .unwrap()
+        .env(AS_HARNESS, "1");
+    command
+}
+
+/// Runs this binary as the harness with the given arguments and environment variables, and returns
+/// its output.
+pub(crate) fn run_harness(args: &[&str], env: &[(&str, &str)]) -> Output {
+    harness_command(&Folder::default()).args(args).envs(env.iter().copied()).output().unwrap()
 }
 
 /// Returns the stdout and the stderr of `output` as strings.

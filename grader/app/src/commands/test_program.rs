@@ -1,123 +1,131 @@
 //! Implements `grader test-program`. When a student runs `cargo test`, the crate `labtest` calls
 //! this command to get the program that runs the tests.
 
-use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
 use backend::cache;
-use protocol::{Isolation, NODE_MARKER, NodeProgram, SCENARIOS_MARKER};
+use protocol::test_setup::{LINKED_MARKER, SETUP_MARKER, TestSetup};
+use protocol::{Isolation, NODE_MARKER, NodeProgram};
 
 use crate::build::artifacts::BuildFor;
 use crate::build::builder::RustBuilder;
-use crate::build::lock_rules;
-use crate::build::rust::read_found_locks;
 use crate::build::{self, features};
 use crate::cli::LinkArgs;
-use crate::exit::{PASSED, Result, Stop};
+use crate::exit::{PASSED, Result, Stop, USAGE};
+use crate::files::write_if_changed;
 use crate::lab::course;
 use crate::machine;
 use crate::package::Package;
 use crate::plan::BaseConfig;
 use crate::plan::submission::Source;
+use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
 
-/// Builds a package, and prints the path of the program that runs the package's tests.
+/// Builds a package, and prints the path of the script that runs the package's tests.
 pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Result<u8> {
     let package = Package::read(&args.path).map_err(Stop::usage)?;
-    // If the package contains a copy of a course's lab, use that copy, as cargo does. The lab then
-    // does not have to be listed in the settings.
-    if course::is_lab(&package.path) {
-        let copies = course::read_crates(&package.path).map_err(Stop::usage)?;
-        let is_copied =
-            |lab_crate: &course::CourseCrate| copies.iter().any(|copy| copy.name == lab_crate.name);
-        let labs = &mut base.settings.build.labs;
-        let original = labs.iter().position(|lab| {
-            course::read_crates(lab).is_ok_and(|crates| crates.iter().any(is_copied))
-        });
-        labs.truncate(original.unwrap_or(labs.len()));
-        labs.push(package.path.clone());
-    }
+    add_copied_lab(&package, &mut base.settings.build.labs)?;
     let source = Source::Package(package.clone());
     base.add_own_tests(&source)?;
     let wanted_features = features::required_by(&source, &base.settings.build);
     let (wanted_features, interrupt) = (wanted_features.unwrap_or_default(), Interrupt::listen()?);
-    let program = build::with_builder(
-        BuildFor::OneSubmission(&wanted_features),
-        &base,
-        &interrupt,
-        |builder| {
-            let wants_single_process = env::var("LAB_ISOLATION")
-                .is_ok_and(|text| text.trim().parse() == Ok(Isolation::None));
-            let is_joined = wants_single_process || !builder.artifacts.lacks_suites()?;
-            let isolation = if is_joined { Isolation::None } else { Isolation::Full };
-            let programs = builder.build_programs(&package, isolation)?;
-            let executables = programs.single_process.iter().chain([&programs.node]);
-            executables.filter_map(|file| file.parent()).for_each(cache::hold_until_exit);
-            // If the submission uses locks that the lab penalizes, prefer to run the judge and the
-            // submission as separate programs. Only a separate judge receives the list of those
-            // locks.
-            let may_join = wants_single_process
-                || !lock_rules::any_costs_points(&read_found_locks(&programs.node)?);
-            create_launcher(&programs.node, programs.single_process.filter(|_| may_join), builder)
-        },
-    )?;
+    let build_for = |scope| {
+        build::with_builder(scope, &base, &interrupt, |builder| {
+            build_launcher(&package, &base.settings, builder)
+        })
+    };
+    let script = match build_for(BuildFor::OneSubmission(&wanted_features)) {
+        // The settings may refer to a suite of a lab that was not built.
+        Err(stop) if stop.code == USAGE => build_for(BuildFor::Submissions(&[])),
+        result => result,
+    }?;
     cache::lend_to_parent(&base.toolkit()?.cache_root());
-    Screen::Stdout.command(&format!("{}\n", program.display()))?;
+    Screen::Stdout.command(&format!("{}\n", script.display()))?;
     Ok(PASSED)
 }
 
-/// Returns the path of the program that runs the tests. `node` is the program that hosts the
-/// submission. `joined`, if given, runs the tests and the submission in one process. Without
-/// `joined`, the judge runs the tests.
-///
-/// Every released version of `labtest` expects just one path. If the program needs environment
-/// variables, this function therefore returns a wrapper script that sets them.
-fn create_launcher(
-    node: &Path,
-    joined: Option<PathBuf>,
+/// Adds `package` to `labs` if the package contains a copy of a course's lab that `labs` does not
+/// list. The tests of that lab then run even without the course's settings.
+fn add_copied_lab(package: &Package, labs: &mut Vec<PathBuf>) -> Result<()> {
+    if !course::is_lab(&package.path) {
+        return Ok(());
+    }
+    let copies = course::read_crates(&package.path).map_err(Stop::usage)?;
+    let mut listed = labs.iter().flat_map(|lab| course::read_crates(lab).unwrap_or_default());
+    if !listed.any(|lab_crate| copies.iter().any(|copy| copy.name == lab_crate.name)) {
+        labs.push(package.path.clone());
+    }
+    Ok(())
+}
+
+/// Builds the programs of `package`, and returns the path of the script that starts the tests.
+fn build_launcher(
+    package: &Package,
+    settings: &Settings,
     builder: &RustBuilder<'_>,
 ) -> Result<PathBuf> {
-    let own_scenarios = builder
-        .settings
-        .scenarios()
-        .filter(|(id, _)| builder.settings.changes[*id].is_from_submission);
-    let own_scenarios: BTreeMap<_, _> =
-        own_scenarios.map(|(id, scenario)| (id, scenario.to_string())).collect();
-    let mut variables = vec![(SCENARIOS_MARKER, serde_json::to_string(&own_scenarios))];
-    let (program, name) = match joined {
-        Some(joined) if own_scenarios.is_empty() => return Ok(joined),
-        Some(joined) => (joined, "joined-tests"),
-        None => {
-            let locks = Some(read_found_locks(node)?);
-            let anew = builder.settings.may_run_before_main();
-            let node = NodeProgram { path: node.to_owned(), seal: String::new(), locks, anew };
-            variables.push((NODE_MARKER, serde_json::to_string(&node)));
-            (builder.artifacts.judge()?.to_owned(), "tests")
-        }
+    let requested = env::var("LAB_ISOLATION").ok().and_then(|text| text.trim().parse().ok());
+    let is_joined = requested.or(settings.isolation) == Some(Isolation::None)
+        || !builder.artifacts.lacks_suites()?;
+    let isolation = if is_joined { Isolation::None } else { Isolation::Full };
+    let programs = builder.build_programs(package, isolation)?;
+    let executables = programs.single_process.iter().chain([&programs.node]);
+    executables.filter_map(|file| file.parent()).for_each(cache::hold_until_exit);
+    let setup = builder.test_setup(&programs.node, settings)?;
+    let (program, node) = if let Some(joined) = &programs.single_process {
+        (joined.as_path(), None)
+    } else {
+        let (path, anew) = (programs.node.clone(), builder.settings.may_run_before_main());
+        let node = NodeProgram { path, seal: String::new(), locks: None, anew };
+        (builder.artifacts.judge()?, Some(node))
     };
-    let script = node.with_file_name(name);
-    let write_script = || -> io::Result<()> {
-        let quoted =
-            |text: &str| shlex::try_quote(text).map(String::from).map_err(io::Error::other);
-        let mut lines = vec!["#!/bin/sh".to_owned()];
-        for (name, value) in variables {
-            lines.push(format!("export {name}={}", quoted(&value?)?));
-        }
-        lines.push(format!("exec {} \"$@\"\n", quoted(&program.to_string_lossy())?));
-        // Write a temporary file and rename it, so that the script is complete and closed when it
-        // appears. nextest runs this command for many tests at the same time.
-        let temp_path =
-            tempfile::NamedTempFile::new_in(node.parent().unwrap_or(node))?.into_temp_path();
-        fs::write(&temp_path, lines.join("\n"))?;
-        fs::set_permissions(&temp_path, Permissions::from_mode(0o755))?;
-        Ok(temp_path.persist(&script)?)
-    };
-    write_script()
+    write_launcher(&builder.toolkit.programs_folder(), &setup, program, node.as_ref())
         .map_err(|error| machine::fault("cannot write the script that starts the tests", error))
-        .map_err(cache::explain)?;
+        .map_err(cache::explain)
+}
+
+/// Writes a script that starts `program` with `setup`, and returns the script's path. `node` hosts
+/// the submission if `program` is a judge without the submission.
+///
+/// The script gets its own folder in `cache_dir`, because a new file in the folder of a program
+/// would look like damage. nextest runs this command for many tests at the same time, so the
+/// folder's name depends on its contents, and each file appears atomically.
+fn write_launcher(
+    cache_dir: &Path,
+    setup: &TestSetup,
+    program: &Path,
+    node: Option<&NodeProgram>,
+) -> io::Result<PathBuf> {
+    let quoted = |text: &str| shlex::try_quote(text).map(String::from).map_err(io::Error::other);
+    let setup = serde_json::to_string(setup)?;
+    let mut start = format!("exec {} \"$@\"", quoted(&program.to_string_lossy())?);
+    if let Some(node) = node {
+        start = format!("export {NODE_MARKER}={}\n{start}", quoted(&serde_json::to_string(node)?)?);
+    }
+    let digest = build::digest_by(|hash| {
+        [&setup, &start].iter().for_each(|part| backend::interface::add(hash, part));
+    });
+    let folder = cache_dir.join(format!("tests-{digest}"));
+    cache::hold_until_exit(&folder);
+    fs::create_dir_all(&folder)?;
+    let setup_file = folder.join("setup.json");
+    write_if_changed(&setup_file, setup)?;
+    let text = format!(
+        "#!/bin/sh\n\
+         export {SETUP_MARKER}={}\n\
+         [ -z \"${LINKED_MARKER}\" ] || exec \"${LINKED_MARKER}\" \"$@\"\n\
+         {start}\n",
+        quoted(&setup_file.to_string_lossy())?
+    );
+    // Close the file before it gets its final name, because an open script cannot be executed.
+    let temp_path = tempfile::NamedTempFile::new_in(&folder)?.into_temp_path();
+    fs::write(&temp_path, text)?;
+    fs::set_permissions(&temp_path, Permissions::from_mode(0o755))?;
+    let script = folder.join("tests");
+    temp_path.persist(&script)?;
     Ok(script)
 }

@@ -149,11 +149,6 @@ fn code_tokens(mut text: &str) -> Vec<&str> {
     tokens.filter_map(token_text).collect()
 }
 
-/// Returns whether any of `locks` was found in a lab where such a lock costs points.
-pub fn any_costs_points(locks: &Locks) -> bool {
-    LAB_RULES.iter().any(|lab| lab.is_graded && locks.foreign.contains_key(lab.contract))
-}
-
 /// Returns a warning for simulated runs if the solution for one of `contracts` uses a lock that the
 /// runtime cannot observe. Locks that cost points cause no warning.
 pub fn warning<'a>(

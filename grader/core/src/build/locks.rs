@@ -1,7 +1,6 @@
 //! Searches a submission's compiled code for locks that the runtime cannot observe.
 //!
-//! The weather suite also has a search of the source text, for test programs that `grader` has not
-//! built. `labs/weather/suite/src/source/mod.rs` explains why both searches are needed.
+//! The tests get the result under both `grader run` and `cargo test`.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::fmt;

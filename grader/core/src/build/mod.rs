@@ -72,6 +72,7 @@ pub mod sources;
 mod stage;
 mod starts;
 mod style_check;
+mod test_setup;
 pub mod trial;
 
 use std::collections::BTreeMap;

@@ -255,7 +255,7 @@ pub(super) fn resolve_dependencies(
 
 /// Reads the result of the lock search that ran when `program` was built. The result lists the
 /// locks in the submission's code that the runtime cannot observe.
-pub fn read_found_locks(program: &Path) -> Result<Locks> {
+pub(super) fn read_found_locks(program: &Path) -> Result<Locks> {
     let file = program.with_file_name(LOCKS_FILE);
     let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));
     locks.map_err(|error| machine::fault(format_args!("cannot read `{}`", file.display()), error))

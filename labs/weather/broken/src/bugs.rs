@@ -2,7 +2,7 @@
 //! the bug `NAME`.
 
 use crate::RIGHT;
-use crate::rules::{CORRECT, Lock, Rules};
+use crate::rules::{CORRECT, Rules};
 
 pub(crate) static ALL: &[(&str, Rules)] = &[
     ("one-channel-for-all-batches", Rules { drops_late_answers: false, ..CORRECT }),
@@ -11,8 +11,7 @@ pub(crate) static ALL: &[(&str, Rules)] = &[
     ("asks-twice", Rules { station_queried_twice: Some(0), ..CORRECT }),
     ("a-ticker-for-ever", Rules { leaks_a_thread: true, ..CORRECT }),
     ("oversleeps", Rules { batch_time: |period| period + period / 100, ..CORRECT }),
-    ("locks-a-channel-solution", Rules { channels_lock: Lock::Labrt, ..CORRECT }),
-    ("hides-a-lock", Rules { channels_lock: Lock::Std, ..CORRECT }),
+    ("locks-a-channel-solution", Rules { channels_takes_lock: true, ..CORRECT }),
     ("locks-nothing", Rules { mutex_takes_lock: false, ..CORRECT }),
 ];
 

@@ -19,18 +19,10 @@ pub(crate) struct Rules {
     pub(crate) leaks_a_thread: bool,
     /// Returns the duration of a batch for the given averaging period.
     pub(crate) batch_time: fn(period: Duration) -> Duration,
-    /// The kind of lock that the channel solution takes. The correct value is `Lock::None`.
-    pub(crate) channels_lock: Lock,
+    /// Whether the channel solution takes a lock. The correct value is `false`.
+    pub(crate) channels_takes_lock: bool,
     /// Whether the mutex solution takes a lock.
     pub(crate) mutex_takes_lock: bool,
-}
-
-/// The kind of lock that an aggregator takes: no lock, a `labrt` mutex, or a `std` mutex.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lock {
-    None,
-    Labrt,
-    Std,
 }
 
 pub(crate) const CORRECT: Rules = Rules {
@@ -40,7 +32,7 @@ pub(crate) const CORRECT: Rules = Rules {
     station_queried_twice: None,
     leaks_a_thread: false,
     batch_time: |period| period,
-    channels_lock: Lock::None,
+    channels_takes_lock: false,
     mutex_takes_lock: true,
 };
 

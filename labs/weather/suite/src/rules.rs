@@ -2,17 +2,17 @@
 //! with locks must take a lock.
 //!
 //! The runtime records every `labrt` lock that the aggregator's threads take. Locks from other
-//! libraries bypass the runtime, so the tests also search the code for them.
+//! libraries bypass the runtime, so `grader` also searches the compiled code for them.
 
 use std::sync::Arc;
 
 use labkit::suite::test;
 use labkit::{Context, Failure, PropertyCheck, Test};
 use labrt::time::Duration;
-use weather_api::{AggregatorHost, Solution};
+use protocol::{FailureKind, Locks};
+use weather_api::{AggregatorHost, Function, Solution};
 
 use super::aggregation::{Aggregation, Setup};
-use super::source::{self, SourceScan};
 use super::stations::course_behaviour;
 
 const READ_STEP: &str =
@@ -23,8 +23,6 @@ const PERIOD: Duration = Duration::from_millis(800);
 const OBSERVATION_TIME: Duration = Duration::from_millis(2_500);
 /// Name of the property that the lock rule tests check.
 const LOCK_PROPERTY: &str = "locks are taken where they may be";
-/// Maximum number of lock locations that a failure lists.
-const MAX_LISTED_LOCKS: usize = 10;
 
 /// Checks that the solution with channels takes no lock.
 pub(super) const CHANNELS: Test = test(
@@ -47,18 +45,16 @@ pub(super) const MUTEX: Test = test(
 fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
     ctx.at(READ_STEP);
     let setup = Setup { station_count: 10, period: PERIOD, behaviour: course_behaviour(PERIOD) };
-    let mut scan_result = SourceScan::Clean;
-    let scan = |host: &dyn AggregatorHost| {
-        scan_result = source::find_foreign_locks(&host.function(), solution, ctx.locks());
-    };
-    let mut aggregation = Aggregation::start_with(ctx, solution, &setup, scan);
-    match scan_result {
-        SourceScan::Clean => {}
-        SourceScan::Unknown(reason) => ctx.warn(format!(
-            "cannot check whether the aggregator uses a lock that is not from `labrt::sync`: \
-             {reason}"
-        )),
-        SourceScan::Found(locations) => return Err(foreign_lock_failure(ctx, &locations)),
+    let mut function = Function::default();
+    let inspect = |host: &dyn AggregatorHost| function = host.function();
+    let mut aggregation = Aggregation::start_with(ctx, solution, &setup, inspect);
+    let foreign_lock = find_foreign_lock(ctx.locks(), &function, solution);
+    if let Ok(Some(lock)) = foreign_lock {
+        return Err(ctx.failure(format!(
+            "the aggregator uses a lock that is not from `labrt::sync` ({lock}). In the lock-based \
+             aggregator, use only locks from `labrt::sync`. In the channel-based aggregator, use \
+             no lock at all"
+        )));
     }
 
     ctx.at(WATCH_STEP);
@@ -79,17 +75,45 @@ fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
             "the lock-based aggregator took no lock from `labrt::sync` during three batches. \
              Protect the shared data with `labrt::sync::Mutex`",
         )),
-        _ => Ok(()),
+        _ => foreign_lock.map(drop).map_err(|reason| {
+            let message = format!(
+                "cannot check whether the aggregator uses a lock that is not from `labrt::sync`, \
+                 because {reason}"
+            );
+            Failure::new(FailureKind::Internal, message)
+        }),
     }
 }
 
-fn foreign_lock_failure(ctx: &Context, locations: &[String]) -> Failure {
-    let first = locations.first().map_or("", String::as_str);
-    let mut failure = ctx.failure(format!(
-        "the aggregator uses a lock that is not from `labrt::sync` ({first}). In the lock-based \
-         aggregator, use only locks from `labrt::sync`. In the channel-based aggregator, use no \
-         lock at all"
-    ));
-    failure.details = locations.iter().take(MAX_LISTED_LOCKS).cloned().collect();
-    failure
+/// Looks up `function` in `locks`, the result of the search in the compiled code. Returns the
+/// location and the name of a lock that the function can reach, or the reason why this is unknown.
+///
+/// A lock that is built from atomics is reported only for `Solution::Channels`. Such a lock is
+/// harmless in the lock-based solution, because that solution must also take a `labrt` lock.
+fn find_foreign_lock<'a>(
+    locks: Option<&'a Locks>,
+    function: &Function,
+    solution: Solution,
+) -> Result<Option<&'a String>, &'static str> {
+    let Locks { foreign, atomic } = locks.ok_or(
+        "`grader` has not built this test program. Run `grader run` in the folder of the package",
+    )?;
+    let atomic = atomic.iter().filter(|_| solution == Solution::Channels);
+    let candidates: Vec<_> = foreign.iter().chain(atomic).collect();
+    if candidates.is_empty() {
+        return Ok(None);
+    }
+    let path = function.symbol.as_deref().and_then(function_path).ok_or(
+        "the program's debug information does not contain the aggregator's symbol. Build the \
+         package with `debug = true`",
+    )?;
+    let is_aggregator = |symbol: &str| function_path(symbol).is_some_and(|other| other == path);
+    Ok(candidates.into_iter().find(|(symbol, _)| is_aggregator(symbol)).map(|(_, lock)| lock))
+}
+
+/// Returns the path of the function with the mangled name `symbol`, such as
+/// `mine::channels::aggregator`. Unlike the symbol, the path is the same whether `grader` or cargo
+/// has compiled the function.
+fn function_path(symbol: &str) -> Option<String> {
+    rustc_demangle::try_demangle(symbol).ok().map(|name| format!("{name:#}"))
 }

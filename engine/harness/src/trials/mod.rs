@@ -1,0 +1,275 @@
+//! Implements the `cargo test` front end, which presents each test of each suite as a test of this
+//! binary.
+//!
+//! The binary exits with 0 only if every selected test ran and passed. The one exception is a
+//! real-clock run that the machine's load has spoiled, whose test is reported as ignored.
+//!
+//! A test has a name such as `part2/consensus-no-failure::TestConsensusNoFailurePart2`. A filter
+//! can therefore match any part of the test's ID or of the course's name for the test. With
+//! `--exact`, either the ID or the course's name is also accepted alone.
+//!
+//! With `--nocapture` or `--show-output`, the output of each run is copied to standard output. A
+//! test that passed also prints its time and its numbers of servers, RPCs, bytes and commits to
+//! standard error.
+//!
+//! This process runs no code of the submission. It only spawns runs and judges their results.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `selection` | decides which tests the command line selects |
+//! | `printer` | prints the results as libtest does |
+//! | `shared_time` | enforces the time limits that several suites share |
+//! | `report` | formats failures and replay commands |
+
+mod printer;
+mod report;
+mod selection;
+mod shared_time;
+
+use std::io::{self, Write};
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::mpsc;
+use std::thread;
+
+use libtest_mimic::Arguments;
+use protocol::test_setup::TestSetup;
+use protocol::{Cause, Clock, Failure, FailureKind, Record, Request};
+use runner::shares::{Load, Shares};
+use runner::solo_run::SoloRuns;
+use runner::{Ending, RunResult};
+
+use crate::settings::{Settings, WarningPolicy};
+use crate::setup::{self, ListedTest};
+use crate::{Harness, judge};
+use printer::{Outcome, Printer};
+use report::RunId;
+use selection::{Selection, Trial};
+use shared_time::SharedTime;
+
+/// Exit code if the tests cannot be run, for example because an environment variable is invalid.
+const EXIT_USAGE: u8 = 2;
+
+/// The exit code that libtest uses for a failure.
+const EXIT_FAILED: u8 = 101;
+
+/// The environment variable that nextest sets for every test.
+const NEXTEST_VAR: &str = "NEXTEST";
+
+/// The reason for ignoring a test whose only failures may have been caused by the machine's load.
+const BUSY_MACHINE_REASON: &str = "undetermined: the machine was too busy to judge this test. Run \
+    the test again when the machine has less load";
+
+/// Runs the tests that the command line selects.
+pub(crate) fn main(harness: Harness) -> ExitCode {
+    match list_or_run(harness) {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => EXIT_FAILED.into(),
+        // After `cargo test | head`, the remaining tests have not run.
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => EXIT_FAILED.into(),
+        Err(error) => {
+            eprintln!("error: {error}");
+            EXIT_USAGE.into()
+        }
+    }
+}
+
+/// Lists or runs the selected tests, and returns whether no test has failed.
+fn list_or_run(harness: Harness) -> io::Result<bool> {
+    let setup = &setup::load(harness)?;
+    let selection = Selection::from_command_line(setup, harness);
+    let settings = Settings::read(|name| std::env::var(name), setup).map_err(io::Error::other)?;
+    let (arguments, trials) = (&selection.arguments, selection.trials());
+    let selected: Vec<_> = trials.iter().filter(|trial| selection.selects(trial)).collect();
+    if arguments.list {
+        selected.iter().try_for_each(|trial| writeln!(io::stdout(), "{}: test", trial.name))?;
+        return Ok(true);
+    }
+    selection.note_unused_filters(&trials);
+    if let Err(reason) = runner::addresses::fix() {
+        eprintln!(
+            "note: {reason}. A replay may differ from the original run if your code depends on the \
+             iteration order of a hash map"
+        );
+    }
+    // nextest starts this program once for each test, and passes the test's exact name.
+    let is_single_test = arguments.exact && !selection.filters.is_empty();
+    // A single run of a single test with a fixed seed is a replay. `LAB_WAS` is not required,
+    // because replay commands from earlier releases lack it.
+    let is_replay = is_single_test && settings.seed.is_some() && settings.count == 1;
+    let original_run = is_replay.then(|| settings.original_run.unwrap_or_default());
+    let session = Session {
+        setup,
+        arguments,
+        settings: Settings { original_run, ..settings },
+        shared_time: SharedTime::default(),
+        solo_runs: SoloRuns::default(),
+    };
+    let mut printer =
+        Printer::start(arguments, selected.iter().map(|trial| &*trial.name).collect())?;
+    session.run_in_parallel(&selected, &mut printer)?;
+    printer.finish(trials.len() - selected.len())
+}
+
+/// The state that the tests of one command share.
+struct Session<'a> {
+    setup: &'a TestSetup,
+    arguments: &'a Arguments,
+    settings: Settings,
+    shared_time: SharedTime,
+    solo_runs: SoloRuns,
+}
+
+impl Session<'_> {
+    /// Runs `trials`, and prints each outcome. Starts no further test if printing fails.
+    fn run_in_parallel(&self, trials: &[&Trial<'_>], printer: &mut Printer<'_>) -> io::Result<()> {
+        // Use many threads by default, so that tests that mostly sleep can run in parallel. Each
+        // test waits until the machine has capacity for it.
+        let threads = self.arguments.test_threads.unwrap_or_else(|| Shares::of_machine().count());
+        let next_index = &AtomicUsize::new(0);
+        thread::scope(|scope| {
+            let (sender, receiver) = mpsc::channel();
+            for sender in std::iter::repeat_n(sender, threads.min(trials.len())) {
+                scope.spawn(move || {
+                    let indices = std::iter::repeat_with(|| next_index.fetch_add(1, Relaxed));
+                    indices
+                        .take_while(|index| *index < trials.len())
+                        .all(|index| sender.send((index, self.run_trial(trials[index]))).is_ok())
+                });
+            }
+            receiver.into_iter().try_for_each(|(index, outcome)| printer.add(index, outcome))
+        })
+    }
+
+    fn run_trial(&self, trial: &Trial<'_>) -> Outcome {
+        if trial.is_ignored && !self.arguments.ignored && !self.arguments.include_ignored {
+            return Outcome::Ignored("slow");
+        }
+        match &trial.test {
+            Ok(listed) => {
+                self.run_test(*listed).unwrap_or_else(|error| Outcome::Failed(error.to_string()))
+            }
+            Err(missing) => Outcome::NotImplemented(format!(
+                "the package does not implement {missing}. Register your code in `submission()`"
+            )),
+        }
+    }
+
+    /// Runs a test as many times as the settings specify, and stops at the first failure.
+    fn run_test(&self, listed: ListedTest<'_>) -> io::Result<Outcome> {
+        let ListedTest { suite, test } = listed;
+        let is_verbose = self.arguments.nocapture || self.arguments.show_output;
+        let settings = Settings { clock: suite.clock(self.settings.clock), ..self.settings };
+        let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
+        let (id, name) = (&test.id, listed.name());
+        if is_verbose {
+            report::print_seeds(id, first_seed, settings);
+        }
+        let mut last_figures = None;
+        let mut seconds = Vec::new();
+        let mut has_warned = false;
+        let mut has_undetermined_run = false;
+        for number in 0..settings.count {
+            let seed = first_seed.wrapping_add(number);
+            let settings = settings_for_run(settings, number);
+            let result = self.run_when_machine_has_room(listed, seed, settings)?;
+            report::print_log_and_comparison(&result, &name, settings, is_verbose);
+            let to_failed = |reason: &str| {
+                let run = RunId { number, seed };
+                let text = report::failure_report(reason, &result, &name, run, settings);
+                Outcome::Failed(text + &report::shrink_advice(id, seed, settings))
+            };
+            match &result.ending {
+                Ending::Passed => {
+                    if let Some(warnings) = report::format_warnings(&result) {
+                        if settings.warnings == WarningPolicy::Deny {
+                            return Ok(to_failed(&warnings));
+                        }
+                        if !has_warned {
+                            eprintln!("{id}: {warnings}");
+                            has_warned = true;
+                        }
+                    }
+                    last_figures = result.record.as_ref().map(Record::figures);
+                    seconds.push(result.record.as_ref().map_or(0.0, |record| record.virtual_s));
+                }
+                // If only a later run reaches the placeholder, the student needs the run's seed.
+                Ending::Failed(failure)
+                    if failure.kind == FailureKind::NotImplemented && number == 0 =>
+                {
+                    return Ok(Outcome::NotImplemented(describe_placeholder(failure)));
+                }
+                Ending::Failed(_) if may_be_ignored(&result) => has_undetermined_run = true,
+                Ending::Failed(_) | Ending::Cancelled => {
+                    let failure = result.failure().map(ToString::to_string);
+                    return Ok(to_failed(failure.as_deref().unwrap_or("cancelled")));
+                }
+            }
+        }
+        if has_undetermined_run {
+            return Ok(Outcome::Ignored(BUSY_MACHINE_REASON));
+        }
+        if let Some(limit) = &suite.together
+            && let Err(report) = self.shared_time.add(limit, id, seconds)
+        {
+            return Ok(Outcome::Failed(report));
+        }
+        if let Some(figures) = last_figures.filter(|_| is_verbose) {
+            let suffix = if settings.count == 1 { "" } else { ", last run" };
+            eprintln!("{id}: passed{suffix}: {figures}");
+        }
+        Ok(Outcome::Passed)
+    }
+
+    /// Waits until the machine has capacity for a test, and then runs the test with `seed`.
+    ///
+    /// The tests that run in parallel may cause the load that leaves a run undetermined. As in
+    /// `grader run`, such a run is repeated alone, so that the load does not hide a real failure.
+    fn run_when_machine_has_room(
+        &self,
+        listed: ListedTest<'_>,
+        seed: u64,
+        settings: Settings,
+    ) -> io::Result<RunResult> {
+        let Settings { clock, policy, vlevel, isolation, .. } = settings;
+        let run = || {
+            let request = Request::new(&listed.test.id, seed, runner::secret::nonce()?);
+            let request = Request { clock, policy, vlevel, ..request };
+            judge::run(request, listed, self.setup, isolation, false)
+        };
+        let machine = Shares::of_machine();
+        let load = Load::of(clock, listed.suite.effort);
+        let reservation = machine.take_for(load);
+        let result = run()?;
+        drop(reservation);
+        if load == Load::Alone || !self.solo_runs.claim(&result, || listed.test.id.clone()) {
+            return Ok(result);
+        }
+        let _reservation = machine.take_for(Load::Alone);
+        let repeat = || run().unwrap_or_else(|_| result.clone());
+        Ok(self.solo_runs.final_result(result.clone(), repeat))
+    }
+}
+
+/// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
+fn settings_for_run(settings: Settings, number: u64) -> Settings {
+    let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
+    Settings { isolation: settings.isolation.of_run(is_first, settings.clock), ..settings }
+}
+
+/// Returns whether the test of a failed run may be reported as ignored, because the machine's load
+/// has spoiled the run. That is never the case under nextest, which counts every test that exits
+/// without an error as passed.
+fn may_be_ignored(result: &RunResult) -> bool {
+    result.clock == Clock::Real
+        && result.cause == Some(Cause::Machine)
+        && std::env::var_os(NEXTEST_VAR).is_none()
+}
+
+/// Describes in one line the unimplemented code at which a run has failed.
+fn describe_placeholder(failure: &Failure) -> String {
+    match &failure.location {
+        None => failure.message.clone(),
+        Some(location) => format!("{location}: {}", failure.message),
+    }
+}

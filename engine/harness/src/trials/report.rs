@@ -1,0 +1,144 @@
+//! Formats what `cargo test` prints about a run, such as a failure and its replay commands.
+
+use std::fmt::{Display, Write};
+use std::io::{self, Write as _};
+
+use protocol::{Clock, Policy};
+use runner::RunResult;
+
+use crate::settings::{self, Settings};
+
+/// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
+/// verbosity, the whole log is shown.
+const QUIET_LOG_LINES: usize = 20;
+
+/// Prints the log of a run of the test `name` if `is_verbose` is set. For a replay, also prints how
+/// the run compares with the original run.
+pub(super) fn print_log_and_comparison(
+    result: &RunResult,
+    name: &str,
+    settings: Settings,
+    is_verbose: bool,
+) {
+    if is_verbose {
+        // Write the log in a single call, because tests run in parallel. Errors are ignored, so
+        // that a closed pipe does not fail the test.
+        let _ = io::stdout().write_all(&result.log.to_bytes());
+    }
+    if let Some(text) = compare_with_original(result, name, settings) {
+        eprintln!("note: {text}");
+    }
+}
+
+/// Returns the line of a failure report that explains how to shrink the scenario of `seed`. Returns
+/// an empty string unless the test `id` generates a random scenario on the simulated clock.
+pub(super) fn shrink_advice(id: &str, seed: u64, settings: Settings) -> String {
+    let Settings { clock, policy, isolation, .. } = settings;
+    if id.rsplit('/').next() != Some(scenario::DRAWN_TEST) || clock != Clock::Sim {
+        return String::new();
+    }
+    let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
+    format!("\nto shrink the failing scenario: grader explore --test {id} {run_flags}")
+}
+
+/// Describes how a replay of the test `name` compares with the original run. Returns `None` if the
+/// run is not a replay or there is nothing to report.
+fn compare_with_original(result: &RunResult, name: &str, settings: Settings) -> Option<String> {
+    let comparison = settings.original_run?.compare(result.mark(), settings.clock)?;
+    let repeat_command = comparison.runs.map(|runs| {
+        format!(
+            "\n      {}",
+            cargo_test_command(format_args!("{}={runs}", settings::COUNT_VAR), name, settings)
+        )
+    });
+    Some(comparison.text + &repeat_command.unwrap_or_default())
+}
+
+/// Returns the shell command that runs the test `name` with the clock, policy and isolation of
+/// `settings`. The command starts with the assignments in `variables`.
+fn cargo_test_command(variables: impl Display, name: &str, settings: Settings) -> String {
+    let Settings { clock, policy, isolation, .. } = settings;
+    format!(
+        "{variables} {}={clock} {}={policy} {}={isolation} cargo test -- --exact '{name}'",
+        settings::CLOCK_VAR,
+        settings::POLICY_VAR,
+        settings::ISOLATION_VAR,
+    )
+}
+
+/// Formats the warnings of a run, one per line. Returns `None` if there are no warnings.
+pub(super) fn format_warnings(result: &RunResult) -> Option<String> {
+    let warnings = &result.record.as_ref()?.warnings;
+    let lines: Vec<String> = warnings.iter().map(|text| format!("warning: {text}")).collect();
+    (!lines.is_empty()).then(|| lines.join("\n"))
+}
+
+/// Prints the seeds that are about to run. The line is printed in one call, because tests run in
+/// parallel.
+pub(super) fn print_seeds(id: &str, first_seed: u64, settings: Settings) {
+    let Settings { clock, count, .. } = settings;
+    eprintln!(
+        "{id}: {} {first_seed}, {} clock",
+        if count == 1 { "seed".to_owned() } else { format!("{count} runs, starting with seed") },
+        clock.name(),
+    );
+}
+
+/// Identifies one of the runs of a test.
+pub(super) struct RunId {
+    /// The position of this run among the runs of the test, starting at 0.
+    pub(super) number: u64,
+    pub(super) seed: u64,
+}
+
+/// Formats the report of a failed run, with the `reason`, the log and the commands that replay the
+/// run.
+pub(super) fn failure_report(
+    reason: &str,
+    result: &RunResult,
+    name: &str,
+    run: RunId,
+    settings: Settings,
+) -> String {
+    let RunId { number, seed } = run;
+    let Settings { clock, count, vlevel, .. } = settings;
+    let mut text = reason.to_owned();
+    let clock_name = clock.name();
+    let _ = write!(text, "\nrun {} of {count}, seed {seed}, {clock_name} clock", number + 1);
+    if let Some(record) = &result.record {
+        let _ = write!(text, ": {}, {:.3} s of wall-clock time", record.figures(), record.wall_s);
+    }
+    text.push('\n');
+    text += &match vlevel {
+        0 => result.log.last_lines(QUIET_LOG_LINES).join("\n"),
+        _ => String::from_utf8_lossy(&result.log.to_bytes()).into_owned(),
+    };
+    let mut variables = format!("{}={seed}", settings::SEED_VAR);
+    // Omit the failure rate for a replay, because a single run does not show how rare the failure
+    // is.
+    let mark = result.mark().seen_in(u64::from(settings.original_run.is_none()), number + 1);
+    if !mark.is_empty() {
+        let _ = write!(variables, " {}={mark}", settings::ORIGINAL_RUN_VAR);
+    }
+    let line = cargo_test_command(variables, name, settings);
+    let _ = write!(text, "\nreplay: {line}");
+    if clock == Clock::Real {
+        return format!(
+            "{text}\n        To see the full log, also set `{}=3`",
+            settings::VLEVEL_VAR
+        );
+    }
+    let id = name.split("::").next().unwrap_or(name);
+    let mut line =
+        format!("grader replay --test {id} --seed {seed} --isolation {}", settings.isolation);
+    if settings.policy != Policy::default() {
+        let _ = write!(line, " --policy {}", settings.policy);
+    }
+    if !mark.is_empty() {
+        let _ = write!(line, " --was {mark}");
+    }
+    format!(
+        "{text}\nlog:    {line} --log\n        To search for the cause of a rare failure, replace \
+         `--log` with `--why`"
+    )
+}

@@ -1,0 +1,95 @@
+//! Collects the tests, limits and locks that `cargo test` needs to judge a package as `grader run`
+//! does.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use backend::harness::{adopt_orphans, place};
+use protocol::test_setup::{TestOverrides, TestSetup};
+use protocol::{Catalogue, Limits, SuiteInfo, SuiteKind};
+
+use super::builder::RustBuilder;
+use super::rust::read_found_locks;
+use super::{changes, list, place_cached, with_exploration};
+use crate::exit::{Result, Stop};
+use crate::lab::{Lab, Labs};
+use crate::plan::limits::LimitRules;
+use crate::plan::select::{Selection, is_optional};
+use crate::settings::Settings;
+
+impl RustBuilder<'_> {
+    /// Returns the setup of `cargo test` for the package that was built as the program `node`.
+    ///
+    /// # Errors
+    /// Returns a usage error if `settings` refer to a suite or a test that the judge does not have.
+    pub fn test_setup(&self, node: &Path, settings: &Settings) -> Result<TestSetup> {
+        let mut catalogue = self.catalogue_of(node)?;
+        let mut adjustments = changes::apply(&mut catalogue, self.settings)?;
+        let mut rules = LimitRules::new(Limits::default(), settings);
+        rules.set_suite_time_limit(settings.suite_time_limit);
+        rules.check(&catalogue)?;
+        let required_suites = required_suites(&catalogue, settings)?;
+        let is_unbuilt = |id: &&String| catalogue.suites.iter().all(|suite| suite.id != **id);
+        let lab_suites = Labs::built_in().iter().flat_map(|lab| &lab.starter.suites);
+        let unbuilt_suites = lab_suites.filter(is_unbuilt).cloned().collect();
+
+        let suites = catalogue.suites.into_iter().filter(|suite| suite.kind == SuiteKind::Runs);
+        let suites: Vec<SuiteInfo> = suites.map(|suite| rules.apply_to_suite(suite)).collect();
+        let ids = || suites.iter().flat_map(|suite| &suite.tests).map(|test| &test.id);
+        if protocol::is_ci() && ids().any(|id| self.hidden_tests.is_match(id)) {
+            return Err(Stop::usage(
+                "the course's settings hide some tests, but `cargo test` would show these tests in \
+                 the log of the CI job. Use `grader run` in this job",
+            ));
+        }
+        let overrides = ids().map(|id| {
+            let runner::Adjustment { scenario, limits } =
+                adjustments.remove(id).unwrap_or_default();
+            let overrides =
+                TestOverrides { scenario, limits: rules.overrides(id), named_limits: limits };
+            (id.clone(), overrides)
+        });
+        Ok(TestSetup {
+            overrides: overrides.collect(),
+            suites,
+            required_suites,
+            unbuilt_suites,
+            locks: Some(read_found_locks(node)?),
+            clock: settings.clock,
+            policy: settings.policy,
+            isolation: settings.isolation,
+        })
+    }
+
+    /// Returns all suites that a settings file may refer to, and marks the suites that the program
+    /// `node` implements.
+    fn catalogue_of(&self, node: &Path) -> Result<Catalogue> {
+        let Self { sandbox, interrupt, artifacts, .. } = self;
+        let (judge, node) = (place(artifacts.judge()?, sandbox)?, place_cached(node, sandbox)?);
+        adopt_orphans();
+        let catalogue = list::query_judge_and_node(judge.path(), node.path(), sandbox, interrupt)?;
+        let mut catalogue = with_exploration(catalogue);
+        catalogue.suites.push(style::suite::info(style::Rule::default_points));
+        Ok(catalogue)
+    }
+}
+
+/// Returns the IDs of the suites that a package must pass, whether or not it implements them.
+///
+/// These are the suites that the settings select. If the settings select none, they are the
+/// mandatory suites of each lab of which the package implements a part. The suites of the package's
+/// own scenarios are always required.
+fn required_suites(catalogue: &Catalogue, settings: &Settings) -> Result<BTreeSet<String>> {
+    let suites = if settings.suite.is_empty() {
+        let is_mandatory = |suite: &&SuiteInfo| {
+            let is_started = |lab: &Lab| lab.has_suite(suite) && lab.is_implemented(catalogue);
+            !is_optional(suite) && Labs::all().iter().any(is_started)
+        };
+        catalogue.suites.iter().filter(is_mandatory).cloned().collect()
+    } else {
+        Selection::new(settings.suite.clone(), None)?.apply(catalogue)?
+    };
+    let own_tests = settings.build.changes.iter().filter(|(_, change)| change.is_from_submission);
+    let own_suites = own_tests.filter_map(|(id, _)| Some(id.split_once('/')?.0.to_owned()));
+    Ok(suites.into_iter().map(|suite| suite.id).chain(own_suites).collect())
+}
