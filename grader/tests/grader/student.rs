@@ -240,9 +240,14 @@ fn cargo_test_applies_the_tests_and_limits_of_the_course() {
     for (settings, filter, code, expected) in [
         (scenario, "part1", 0, "3 passed"),
         ("[limits]\nrpc-limit = 5", ELECTION_TEST, 101, "RPCs"),
-        ("[suites.part2]\nlimits = { agreement-s = 0.001 }", "part2/consensus-no", 101, "0.001 s"),
+        (
+            "[suites.part2]\nlimits = { agreement-s = 0.1 }",
+            "part2/consensus-no",
+            101,
+            "within 0.1 s",
+        ),
         ("suite-time-limit = 1", ELECTION_TEST, 101, "The limit is 1 s in total"),
-        ("clock = 'real'\n[limits]\ntime-limit = 0.1", "--show-output part1", 101, "real clock"),
+        ("policy = 'fifo'\n[limits]\nbyte-limit = 5", ELECTION_TEST, 101, "LAB_POLICY=fifo"),
         ("suite = ['bank']", "--list", 0, "bank/few-transfers"),
     ] {
         lab.dir.write("grader.toml", settings);

@@ -43,8 +43,8 @@ impl SharedTime {
             return Ok(());
         }
         Err(format!(
-            "time limit: this test passed, but one run of each test so far took {longest_s:.1} s in \
-             total. The limit is {limit}"
+            "time limit: this test passed, but one run of each test so far took {longest_s:.1} s \
+             in total. The limit is {limit}"
         ))
     }
 }

@@ -213,6 +213,7 @@ const fn tiny_test(id: &'static str, run: fn(&Context) -> Result<(), Failure>) -
     Test { id, course_name: "TestTiny", description: "behaves in one way", run, ..Test::DEFAULT }
 }
 
+#[expect(clippy::todo, reason = "the placeholder is under test")]
 fn reaches_todo(_: &Context) -> Result<(), Failure> {
     run_in_thread(|| todo!("elect a leader"))
 }

@@ -107,7 +107,8 @@ fn write_launcher(
         start = format!("export {NODE_MARKER}={}\n{start}", quoted(&serde_json::to_string(node)?)?);
     }
     let digest = build::digest_by(|hash| {
-        [&setup, &start].iter().for_each(|part| backend::interface::add(hash, part));
+        backend::interface::add(hash, &setup);
+        backend::interface::add(hash, &start);
     });
     let folder = cache_dir.join(format!("tests-{digest}"));
     cache::hold_until_exit(&folder);
