@@ -211,8 +211,7 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
         !lab.run(grader_path(), "lab/src", "replay", PASSED).contains("this replay runs the code")
     );
 
-    let built = lab.grader("test-program .", PASSED);
-    let tests = Path::new(&built[built.rfind(" /").map_or(0, |space| space + 1)..]);
+    let tests = &build_test_program(&lab);
     let output = lab.run(tests, "lab", "mine", 101);
     assert_contains_all(
         &lab.grader(text_between(&output, "log: grader ", " To search for"), TESTS_FAILED),
@@ -251,10 +250,21 @@ fn cargo_test_applies_the_tests_and_limits_of_the_course() {
         ("suite = ['bank']", "--list", 0, "bank/few-transfers"),
     ] {
         lab.dir.write("grader.toml", settings);
-        let built = lab.grader("test-program .", PASSED);
-        let tests = Path::new(&built[built.rfind(" /").map_or(0, |space| space + 1)..]);
+        let tests = &build_test_program(&lab);
         assert_contains_all(&lab.run(tests, "lab", filter, code), &[expected]);
     }
     lab.dir.write("grader.toml", "[suites.prat2]\nrpc-limit = 5");
     assert_contains_all(&lab.grader("test-program .", USAGE), &["did you mean `part2`?"]);
+
+    // The copy of the course's settings in a starter applies too.
+    std::fs::remove_file(lab.dir.path("grader.toml")).expect("removed");
+    lab.dir.write("lab/ci/course/grader.toml", "[limits]\nrpc-limit = 5");
+    let tests = &build_test_program(&lab);
+    assert_contains_all(&lab.run(tests, "lab", ELECTION_TEST, 101), &["the limit is 5"]);
+}
+
+/// Returns the path of the program that `cargo test` starts in `lab`.
+fn build_test_program(lab: &StudentLab) -> std::path::PathBuf {
+    let output = lab.grader("test-program .", PASSED);
+    output[output.rfind(" /").map_or(0, |space| space + 1)..].into()
 }

@@ -12,9 +12,9 @@ use super::builder::RustBuilder;
 use super::rust::read_found_locks;
 use super::{changes, list, place_cached, with_exploration};
 use crate::exit::{Result, Stop};
-use crate::lab::{Lab, Labs};
+use crate::lab::Labs;
 use crate::plan::limits::LimitRules;
-use crate::plan::select::{Selection, is_optional};
+use crate::plan::select::Selection;
 use crate::settings::Settings;
 
 impl RustBuilder<'_> {
@@ -76,18 +76,15 @@ impl RustBuilder<'_> {
 
 /// Returns the IDs of the suites that a package must pass, whether or not it implements them.
 ///
-/// These are the suites that the settings select. If the settings select none, they are the
-/// mandatory suites of each lab of which the package implements a part. The suites of the package's
-/// own scenarios are always required.
+/// These are the suites that `grader run` selects by default, and the suites of the package's own
+/// scenarios.
 fn required_suites(catalogue: &Catalogue, settings: &Settings) -> Result<BTreeSet<String>> {
-    let suites = if settings.suite.is_empty() {
-        let is_mandatory = |suite: &&SuiteInfo| {
-            let is_started = |lab: &Lab| lab.has_suite(suite) && lab.is_implemented(catalogue);
-            !is_optional(suite) && Labs::all().iter().any(is_started)
-        };
-        catalogue.suites.iter().filter(is_mandatory).cloned().collect()
-    } else {
+    let has_lab = catalogue.suites.iter().any(|suite| suite.implemented && suite.needs.is_some());
+    // For a package without a lab, `cargo test` has one failing test instead of all suites.
+    let suites = if has_lab || !settings.suite.is_empty() {
         Selection::new(settings.suite.clone(), None)?.apply(catalogue)?
+    } else {
+        Vec::new()
     };
     let own_tests = settings.build.changes.iter().filter(|(_, change)| change.is_from_submission);
     let own_suites = own_tests.filter_map(|(id, _)| Some(id.split_once('/')?.0.to_owned()));
