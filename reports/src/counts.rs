@@ -24,7 +24,7 @@ pub struct TestCounts {
     pub test: String,
     /// Weight of the test in the score.
     pub weight: u32,
-    /// The verdict of the test over all its runs.
+    /// The verdict by which the test is scored. See [`TestReport::scored_verdict`].
     pub verdict: TestVerdict,
     /// Number of runs that were planned.
     pub planned: u64,
@@ -49,6 +49,10 @@ pub struct TestCounts {
     /// first, simulated attempt did not.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub replaced: u64,
+    /// Number of runs that are graded as passed, although they violated a safety property. See
+    /// [`TestReport::unsafe_runs`].
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unsafe_runs: u64,
     /// Whether a run had a safety violation that must cost points. See
     /// [`TestReport::deducts_for_violations`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -65,6 +69,14 @@ impl TestCounts {
         self.passes_on_real_clock = false;
         if self.replaced > 0 {
             self.failed += std::mem::take(&mut self.replaced);
+            self.verdict = verdict_from_counts(self.runs, self.failed, self.errors);
+        }
+    }
+
+    /// Counts the runs that violated a safety property as failed.
+    pub fn charge_unsafe_runs(&mut self) {
+        if self.unsafe_runs > 0 {
+            self.failed += std::mem::take(&mut self.unsafe_runs);
             self.verdict = verdict_from_counts(self.runs, self.failed, self.errors);
         }
     }
@@ -93,15 +105,16 @@ impl From<&TestReport> for TestCounts {
         Self {
             test: test.id.clone(),
             weight: test.points,
-            verdict: test.verdict,
+            verdict: test.scored_verdict(),
             planned: test.planned,
             excused: test.excused_runs,
             runs: test.runs,
-            failed: test.failed,
+            failed: test.runs.saturating_sub(test.scored_as_passed()),
             errors: test.errors,
             unobserved: test.has_unobserved(),
             passes_on_real_clock: test.passes_on_real_clock(),
             replaced: if test.is_overruled() { 0 } else { test.replaced_runs },
+            unsafe_runs: test.uncharged_unsafe_runs(),
             has_costly_violation: test.has_costly_violation(),
             has_unchecked_raft: test.has_unchecked_raft,
         }

@@ -4,7 +4,6 @@ use protocol::{Failure, FailureKind};
 
 use crate::model::{Report, TestReport};
 use crate::remarks::listed;
-use crate::second_opinion::verdict_from_counts;
 use crate::units::plural;
 use crate::verdict::TestVerdict;
 
@@ -34,7 +33,7 @@ impl Report {
             let discarded = std::mem::take(&mut test.errors);
             if test.runs > 0 {
                 test.excuse_runs(discarded);
-                test.verdict = verdict_from_counts(test.runs, test.failed, 0);
+                test.update_verdict();
             }
             if test.verdict == TestVerdict::Pass {
                 test.failures.clear();

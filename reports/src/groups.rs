@@ -7,7 +7,9 @@
 //!
 //! A course's test in Go goes on after a violation, and may then fail for an unrelated reason. Such
 //! runs are also grouped by the failure that ended them. If the violation occurs in most passing
-//! runs too, it does not explain the failed runs, and the report lists those subgroups instead.
+//! runs too, it does not explain the failed runs, and the report lists those subgroups instead. The
+//! runs that keep their points have separate groups, so that they do not hide a run that costs
+//! points.
 //!
 //! The run with the lowest iteration number represents its group, so that the report does not
 //! depend on which process finished first.
@@ -86,6 +88,8 @@ struct Group {
     /// runs with a safety violation form a parent group. Its subgroups divide those runs by the
     /// failure that finally ended them.
     parent: Option<usize>,
+    /// Whether the group's runs are scored as passed.
+    keeps_points: bool,
     runs: u64,
     /// The seeds of the group's earliest runs, keyed by iteration. Contains at most [`SEED_CAP`]
     /// entries.
@@ -103,8 +107,9 @@ const COMMON_VIOLATION_NOTE: &str =
 /// Collects the failed runs of one test into groups of equivalent failures.
 #[derive(Clone, Debug, Default)]
 pub struct Groups {
-    /// Maps the parent and the key of each group to the group's index in `by_arrival`.
-    index: BTreeMap<(Option<usize>, Key), usize>,
+    /// Maps the `parent`, the `key` and `keeps_points` of each group to the group's index in
+    /// `by_arrival`.
+    index: BTreeMap<(Option<usize>, Key, bool), usize>,
     /// The failure groups and their subgroups, in order of arrival.
     by_arrival: Vec<Group>,
     /// Number of failed runs that got no group because `GROUP_CAP` was reached.
@@ -139,7 +144,8 @@ impl Groups {
         outcome: &RunOutcome,
         failure: &Failure,
     ) -> Option<(usize, Noted)> {
-        let key = (parent, Key::of(failure));
+        let keeps_points = outcome.record.as_ref().is_some_and(|record| record.keeps_points);
+        let key = (parent, Key::of(failure), keeps_points);
         if let Some(&arrival) = self.index.get(&key) {
             let is_representative = self.by_arrival[arrival].add(outcome, failure);
             return Some((arrival, Noted::failed(false, is_representative)));
@@ -148,7 +154,8 @@ impl Groups {
             return None;
         }
         let arrival = self.by_arrival.len();
-        self.by_arrival.push(Group { parent, ..Group::new(key.1.clone(), outcome, failure) });
+        let group = Group::new(key.1.clone(), outcome, failure);
+        self.by_arrival.push(Group { parent, keeps_points, ..group });
         self.index.insert(key, arrival);
         Some((arrival, Noted::failed(true, true)))
     }
@@ -197,7 +204,8 @@ impl Groups {
             let group = &self.by_arrival[index];
             let lacks_details = group.representative.details.is_empty();
             let is_violation = group.representative.is_violation();
-            (Reverse((is_violation, group.runs)), lacks_details, group.iteration, &group.key)
+            let importance = (is_violation, !group.keeps_points, group.runs);
+            (Reverse(importance), lacks_details, group.iteration, &group.key)
         });
         let position = |index: usize| order.iter().position(|listed| *listed == index);
         let positions = self.by_arrival.iter().enumerate().map(|(index, group)| {
@@ -213,6 +221,7 @@ impl Group {
         Self {
             key,
             parent: None,
+            keeps_points: false,
             runs: 1,
             seeds: BTreeMap::from([(outcome.iteration, Seed(outcome.seed))]),
             iteration: outcome.iteration,

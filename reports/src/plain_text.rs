@@ -79,7 +79,12 @@ fn describe_runs(test: &TestReport) -> String {
         1 => format!("{outcome} 1 planned run was not completed."),
         missing => format!("{outcome} {} planned runs were not completed.", count(missing)),
     };
-    [outcome].into_iter().chain(test.describe_second_opinion()).collect::<Vec<_>>().join(" ")
+    let uncharged = test.keeps_points_for_unsafe_runs().then(|| {
+        let runs = plural(test.unsafe_runs, "run");
+        format!("In {runs}, the course's own test passed, so the violation costs no points.")
+    });
+    let sentences = [outcome].into_iter().chain(test.describe_second_opinion()).chain(uncharged);
+    sentences.collect::<Vec<_>>().join(" ")
 }
 
 fn describe_verdict(test: &TestReport) -> String {
@@ -96,6 +101,9 @@ fn describe_verdict(test: &TestReport) -> String {
                 .to_owned()
         }
         TestVerdict::NotImplemented => "Not implemented yet.".to_owned(),
+        TestVerdict::Undetermined if test.replaced_runs > 0 && test.errors == 0 => {
+            "Undetermined: the test did not pass on the simulated clock.".to_owned()
+        }
         TestVerdict::Undetermined if test.lacks_verdicts() => {
             "Undetermined: the grader could not decide whether this test passed. Tell your \
              instructor."

@@ -89,7 +89,7 @@ impl Report {
     /// Returns all notes and warnings about the session, one line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
         let notes = self.predicted_deductions().into_iter().chain(self.notes.iter().cloned());
-        let notes = notes.chain(self.disputes());
+        let notes = notes.chain(self.uncharged_violations()).chain(self.disputes());
         let notes = notes.chain(self.disturbed()).chain(self.paced());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(self.isolation_note())
     }

@@ -1,5 +1,6 @@
 //! Handles disputed tests. A test is disputed if a simulated run failed, but the test then passed
-//! on the real clock or the run passed in a second attempt. That pass replaces the failure.
+//! on the real clock or the run passed in a second attempt. That pass replaces the failure for the
+//! points, but never gives the test the verdict `pass`.
 
 use serde::{Deserialize, Serialize};
 
@@ -79,8 +80,14 @@ impl TestReport {
         } else {
             self.failed.saturating_sub(self.replaced_runs)
         };
-        self.verdict = verdict_from_counts(self.runs, self.failed, self.errors);
+        self.update_verdict();
         self.failure_rate = Rate::of(self.failed, self.runs);
+    }
+
+    /// Recomputes the verdict of an implemented test after its run counts have changed.
+    pub(crate) fn update_verdict(&mut self) {
+        let verdict = verdict_from_counts(self.runs, self.failed, self.errors);
+        self.verdict = verdict.with_replaced_runs(self.replaced_runs);
     }
 
     /// Returns a key for the test's first listed failure, or `None` if the test has no failures.
@@ -91,14 +98,18 @@ impl TestReport {
     }
 
     /// Describes the result of the test's real-clock reruns and second attempts. Returns `None` if
-    /// `second_opinion` is not set.
+    /// the test had neither.
     pub(crate) fn describe_second_opinion(&self) -> Option<String> {
-        let SecondOpinion { passed, failure, is_overruled } = self.second_opinion.as_ref()?;
-        let runs = plural(*passed, "run");
         let replaced = format!(
             "In {}, the first attempt failed and a second attempt passed",
             plural(self.replaced_runs, "run")
         );
+        let Some(SecondOpinion { passed, failure, is_overruled }) = &self.second_opinion else {
+            let remedy = "A second attempt can hide a rare bug, so it does not count as a pass. If \
+                          the test cannot be simulated, run it with `--clock real`";
+            return (self.replaced_runs > 0).then(|| format!("{replaced}. {remedy}."));
+        };
+        let runs = plural(*passed, "run");
         Some(match failure {
             Some(message) => {
                 format!("The test also failed on the real clock: {}", sanitize_line(message))

@@ -328,6 +328,8 @@ struct TestTally {
     real_clock_failures: u64,
     /// Number of runs that passed in a second attempt after the simulated attempt did not pass.
     replaced_runs: u64,
+    /// Number of runs that violated a safety property, but passed the course's test.
+    unsafe_runs: u64,
     /// Number of runs whose busy clients were paused.
     paced_runs: u64,
     /// CPU time of the runs without a verdict, in microseconds. `sample` omits these runs.
@@ -373,7 +375,9 @@ impl TestTally {
         let kind = failure.as_ref().map(|failure| failure.kind);
         self.counts.add(kind);
         self.is_disturbed |= outcome.is_disturbed;
-        let passed_record = outcome.record.iter().filter(|_| failure.is_none());
+        let keeps_points = outcome.record.as_ref().is_some_and(|record| record.keeps_points);
+        self.unsafe_runs += u64::from(keeps_points && kind == Some(FailureKind::Safety));
+        let passed_record = outcome.record.iter().filter(|_| failure.is_none() || keeps_points);
         for watched in passed_record.flat_map(|record| &record.watched) {
             if watched.violated && self.passed_violations.len() < PROPERTY_CAP {
                 *self.passed_violations.entry(watched.property.clone()).or_default() += 1;
@@ -399,8 +403,9 @@ impl TestTally {
         noted
     }
 
+    /// Returns the number of runs that passed the test itself, with or without a violation.
     fn passed_runs(&self) -> u64 {
-        self.counts.runs - self.counts.failed
+        self.counts.runs - self.counts.failed + self.unsafe_runs
     }
 
     fn verdict(&self) -> TestVerdict {
@@ -411,7 +416,7 @@ impl TestTally {
             // A problem of the machine left at least one run without a result. The points of a
             // flaky test may depend on that result, so the verdict is undetermined.
             TestVerdict::Flaky if self.is_disturbed => TestVerdict::Undetermined,
-            verdict => verdict,
+            verdict => verdict.with_replaced_runs(self.replaced_runs),
         }
     }
 
@@ -444,6 +449,7 @@ impl TestTally {
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
             real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
             replaced_runs: self.replaced_runs,
+            unsafe_runs: self.unsafe_runs,
             paced_runs: self.paced_runs,
             virtual_s: self.sample.seconds(Column::for_clock(clock)),
             wall_s: self.sample.seconds(Column::Wall),

@@ -20,8 +20,8 @@ pub enum TestVerdict {
     /// The submission does not provide the tested contract (trait), or every run reached code that
     /// is not implemented.
     NotImplemented,
-    /// No run was executed, or the verdict may depend on a run that produced no result. This
-    /// verdict never counts as a pass.
+    /// No run was executed, or the verdict may depend on a run that produced no result or passed
+    /// only in a second attempt. This verdict never counts as a pass.
     Undetermined,
 }
 
@@ -68,6 +68,13 @@ impl TestVerdict {
             Counts { errors: 1.., .. } => Self::Undetermined,
             _ => Self::Pass,
         }
+    }
+
+    /// Returns the verdict of a test in which `replaced_runs` runs passed only in a second attempt.
+    /// Either the submission or the simulation spoiled the first attempts, so the test has not
+    /// passed.
+    pub(crate) fn with_replaced_runs(self, replaced_runs: u64) -> Self {
+        if self == Self::Pass && replaced_runs > 0 { Self::Undetermined } else { self }
     }
 }
 

@@ -19,6 +19,21 @@ func NeedsRealClock(why string) {
 	os.Exit(1)
 }
 
+// isUnsupportedBySynctest tells whether the test ended at a feature that `synctest` lacks, such as
+// t.Run, before anything had gone wrong. In every other run that needs the real clock, the
+// submission may have stalled or failed.
+func (left remains) isUnsupportedBySynctest() bool {
+	if !left.order.needsBubble() || left.stopped || len(left.printed.complaints) > 0 ||
+		left.printed.race != nil {
+		return false
+	}
+	if len(left.printed.crash) == 0 {
+		return left.outcome.Undecided != ""
+	}
+	first := left.printed.crash[0]
+	return strings.Contains(first, "asynctimerchan") || strings.Contains(first, "synctest")
+}
+
 // needsRealClock is the kind of failure that makes the grader repeat a run on the real clock.
 const needsRealClock = "needs-real-clock"
 

@@ -64,6 +64,7 @@ func (asked *request) carryOut(about string) *record {
 	if order.needsBubble() && tested.StartsPrograms {
 		told.Failure = undecided("the tests start other programs, and only the `seeded` clock "+
 			"can simulate several processes", nil)
+		told.IsUnsupported = true
 		return told
 	}
 	begun := time.Now()
@@ -87,6 +88,7 @@ func (asked *request) carryOut(about string) *record {
 	told.WallSeconds, told.VirtualSeconds = time.Since(begun).Seconds(), left.seconds()
 	told.CPUSeconds = totalCPUTime.Seconds()
 	told.IsReplacement, told.WasPaced = order.unpaced, left.trace.Paused > 0
+	told.IsUnsupported = left.isUnsupportedBySynctest()
 	told.figures = left.printed.figures
 	told.Steps, told.TraceHash = left.trace.Switches, left.hash()
 	if told.Failure == nil {

@@ -62,6 +62,7 @@ type record struct {
 	Failure        *failure `json:"failure,omitempty"`
 	Cause          string   `json:"cause,omitempty"`
 	IsReplacement  bool     `json:"is_replacement,omitempty"`
+	IsUnsupported  bool     `json:"is_unsupported,omitempty"`
 	WasPaced       bool     `json:"was_paced,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
 	VirtualSeconds float64  `json:"virtual_s"`

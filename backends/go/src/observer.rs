@@ -85,13 +85,13 @@ impl Observer for RecordingObserver {
                 *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
         }
-        // If the course fails runs that violate a property, mark the unchecked properties as
+        // If violations cost points in the course, mark the unchecked properties as
         // `avoidable`. This means that a change to the submission could make them observable, so
         // the course may withhold the points.
         let unobserved_findings = |reason| {
             let mut findings = Findings::unobserved(reason);
             for watched in &mut findings.watched {
-                watched.avoidable = self.is_strict();
+                watched.avoidable = self.violations == Violations::Fail;
             }
             findings
         };
@@ -165,11 +165,13 @@ impl Observer for RecordingObserver {
     }
 
     fn is_strict(&self) -> bool {
-        self.violations == Violations::Fail
+        matches!(self.violations, Violations::Review | Violations::Fail)
     }
 
     fn enforces_raft_safety(&self, request: &Request) -> bool {
-        self.is_strict() && self.wants(request) && self.raft_detection != RaftDetection::Absent
+        self.violations == Violations::Fail
+            && self.wants(request)
+            && self.raft_detection != RaftDetection::Absent
     }
 }
 
@@ -206,14 +208,19 @@ impl Violations {
                 record.history = violation.details;
                 return;
             }
-            (Ending::Passed, _) => with_first_detail(violation, TEST_PASSES_DETAIL.to_owned()),
+            (Ending::Passed, record) => {
+                if let Some(record) = record {
+                    record.keeps_points = self == Self::Review;
+                }
+                with_first_detail(violation, TEST_PASSES_DETAIL.to_owned())
+            }
             (Ending::Failed(test_failure), record) => {
                 // If the run hangs, keep the failure kind of the test. The session can then stop
                 // early instead of repeating the test.
                 let hangs = test_failure.kind == FailureKind::EndlessLoop
                     || (record.is_none() && !test_failure.kind.says_nothing());
                 let kind = if hangs { test_failure.kind } else { violation.kind };
-                if let Some(record) = record.as_mut().filter(|_| self == Self::Warn && !hangs) {
+                if let Some(record) = record.as_mut().filter(|_| self != Self::Fail && !hangs) {
                     record.final_failure = with_earlier_violation(test_failure, &violation);
                 }
                 Failure {

@@ -60,9 +60,10 @@ pub struct GoSettings {
     /// `-test.v` and `-test.short`.
     #[serde(deserialize_with = "deserialize_test_flags")]
     pub flags: Vec<String>,
-    /// What happens if a run passes the course's test, but violates a safety property. With `warn`
-    /// (default), the run passes with a warning. With `fail`, the run fails. `ignore` turns the
-    /// safety checks off.
+    /// What happens if a run passes the course's test, but violates a safety property. With
+    /// `review` (default), the run fails but keeps its points, and `grader class` asks you whether
+    /// such runs should cost points. With `fail`, the run also loses its points. With `warn`, the
+    /// run passes with a warning. `ignore` turns the safety checks off.
     pub violations: Violations,
     /// Which result is graded if a test fails in simulation but passes on the real clock: `real`
     /// (default) or `simulated`. With `real`, the test is marked as disputed.
@@ -76,10 +77,12 @@ pub struct GoSettings {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Violations {
-    /// The run passes with a warning.
+    /// The run fails, but keeps its points unless the instructor decides otherwise.
     #[default]
+    Review,
+    /// The run passes with a warning.
     Warn,
-    /// A run that violates a safety property fails.
+    /// The run fails, and loses its points.
     Fail,
     /// Runs are not checked for violations.
     Ignore,

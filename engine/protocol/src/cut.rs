@@ -140,6 +140,8 @@ mod tests {
             verdict: Verdict::Fail,
             cause: Some(crate::Cause::Refused),
             is_replacement: true,
+            is_unsupported: true,
+            keeps_points: true,
             was_paced: true,
             watched: extra_lines.iter().take(16).map(watched).collect(),
             warnings: details.clone(),

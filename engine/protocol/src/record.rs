@@ -135,6 +135,7 @@ impl LogFocus {
 
 /// The result of one run, which the harness sends to the grader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Record {
     /// The [`PROTOCOL`](crate::PROTOCOL) version of the harness.
     pub protocol: u32,
@@ -169,6 +170,14 @@ pub struct Record {
     /// did not pass.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_replacement: bool,
+    /// Whether the simulated clock lacks a feature that the test needs, such as subprocesses. The
+    /// run then says nothing about the submission.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unsupported: bool,
+    /// Whether this failed run is scored as passed. The run violated a safety property, but passed
+    /// the Go test that decides the course's points.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_points: bool,
     /// Whether the busy clients of a Go test were paused to make the run faster.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -233,6 +242,8 @@ impl Record {
             log_focus: None,
             cause: None,
             is_replacement: false,
+            is_unsupported: false,
+            keeps_points: false,
             was_paced: false,
             warnings: Vec::new(),
             watched: Vec::new(),

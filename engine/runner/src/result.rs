@@ -65,6 +65,11 @@ impl RunResult {
         self.ending == Ending::Passed
     }
 
+    /// Returns whether the run is scored as passed. See [`Record::keeps_points`].
+    pub fn earns_points(&self) -> bool {
+        self.passed() || self.record.as_ref().is_some_and(|record| record.keeps_points)
+    }
+
     /// Returns a fingerprint of the run's trace and failure. A replay uses it to check that it has
     /// reproduced this run.
     #[doc(hidden)]

@@ -14,6 +14,7 @@ use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 /// The results of all runs of one test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct TestReport {
     /// Full ID of the test, including the suite, for example `part2/consensus-no-failure`.
     pub id: String,
@@ -80,10 +81,19 @@ pub struct TestReport {
     pub real_clock_failures: u64,
     /// Number of runs that passed only in a second attempt. The second attempt uses the real clock,
     /// or turns off pacing (which slows down the busy clients of a Go test). These runs are
-    /// included in `failed` only if the instructor overrules `second_opinion`.
+    /// included in `failed` only if the instructor overrules `second_opinion`. A test with such
+    /// runs does not get the verdict `pass`.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub replaced_runs: u64,
+    /// Number of failed runs that violated a safety property, but passed the course's Go test.
+    /// These runs are scored as passed, unless `charges_unsafe_runs` is set.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
+    pub unsafe_runs: u64,
+    /// Whether the instructor has decided that the `unsafe_runs` cost points.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub charges_unsafe_runs: bool,
     /// Number of runs in which the busy clients of a Go test were paced (paused to save time).
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
@@ -157,6 +167,8 @@ impl TestReport {
             real_clock_runs: 0,
             real_clock_failures: 0,
             replaced_runs: 0,
+            unsafe_runs: 0,
+            charges_unsafe_runs: false,
             paced_runs: 0,
             failure_rate: None,
             virtual_s: None,
@@ -235,16 +247,17 @@ impl TestReport {
     /// a run has passed, because there is then no evidence that the missing runs would pass.
     #[doc(hidden)]
     pub fn excuse_runs(&mut self, runs: u64) {
-        let runs = if self.passed() > 0 { runs.min(self.not_made()) } else { 0 };
+        let runs = if self.scored_as_passed() > 0 { runs.min(self.not_made()) } else { 0 };
         self.planned -= runs;
         self.excused_runs += runs;
     }
 
     /// Returns `true` if all planned runs of the test finished and passed. Also returns `true` if
-    /// the test passed when it was rerun on the real clock, and that result counts instead of the
-    /// simulated runs.
+    /// the test is disputed, and the passing runs count instead of the simulated runs.
     pub fn is_passed(&self) -> bool {
-        (self.verdict == TestVerdict::Pass && self.not_made() == 0) || self.passes_on_real_clock()
+        let has_passed = self.verdict == TestVerdict::Pass
+            || (self.is_disputed() && self.failed + self.errors == 0);
+        (has_passed && self.not_made() == 0) || self.passes_on_real_clock()
     }
 
     /// Returns the test's verdict as text for display.

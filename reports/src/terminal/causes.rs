@@ -52,7 +52,7 @@ pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
             other_test_ids: Vec::new(),
             has_trace,
         };
-        if test.failures.is_empty() && test.is_disputed() {
+        if test.failures.is_empty() && (test.is_disputed() || test.replaced_runs > 0) {
             causes.push((None, new_cause(None, 0)));
         }
         // Do not merge the failures of a source code check, or of a test whose verdict has a

@@ -36,7 +36,8 @@ pub(super) fn print_failures(page: &mut Page, report: &Report) {
         // A test can fail without a recorded failure, if only its rerun on the real clock
         // (`second_opinion`) has failed.
         let failed_second_opinion = test.failed > 0 && test.second_opinion.is_some();
-        (!test.failures.is_empty() || test.is_disputed() || failed_second_opinion)
+        let is_doubtful = test.is_disputed() || test.replaced_runs > 0;
+        (!test.failures.is_empty() || is_doubtful || failed_second_opinion)
             && !hit_unimplemented_code(test)
             && !test.is_unbuilt()
     };

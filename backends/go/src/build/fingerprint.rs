@@ -27,12 +27,18 @@ impl GoBuilder<'_> {
             lab.data.files.iter().for_each(|(path, bytes)| lab::hash_file(&mut hash, path, bytes));
         }
         let settings = &self.base.settings;
+        let violations = match settings.violations {
+            Violations::Review => "review",
+            Violations::Warn => "warn",
+            Violations::Fail => "fail",
+            Violations::Ignore => "ignore",
+        };
         let mut terms = vec![
             ("sandbox", self.base.sandbox.mode().to_string()),
             ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
             ("go.race", self.detects_races.to_string()),
             ("go.flags", settings.flags.join(" ")),
-            ("go.violations", (settings.violations == Violations::Fail).to_string()),
+            ("go.violations", violations.to_owned()),
             ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),

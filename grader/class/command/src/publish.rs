@@ -55,6 +55,7 @@ impl<'a> Publisher<'a> {
             overrules_real_clock: grade
                 .package()
                 .is_some_and(|counted| counted.overrules_real_clock),
+            charges_unsafe_runs: grade.package().is_some_and(|counted| counted.charges_unsafe_runs),
             time_zone: plan.time_zone(),
             redactor: self.redactor,
         }

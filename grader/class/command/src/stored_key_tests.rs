@@ -178,6 +178,7 @@ impl Course {
                 adjustment: &grade.adjustment,
                 is_provisional: false,
                 overrules_real_clock: false,
+                charges_unsafe_runs: false,
                 time_zone: None,
                 redactor: &PathRedactor::new([]),
             };

@@ -24,6 +24,7 @@ use class_ledger::penalty::Adjustment;
 use grader_core::plan::scoring::ScoringRules;
 
 /// Computes the points and writes the reports for one row of the class's table of grades.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct ReportWriter<'a> {
     /// The scoring rules, and the tests that are hidden from students.
     pub scoring: &'a ScoringRules,
@@ -45,6 +46,8 @@ pub(crate) struct ReportWriter<'a> {
     /// simulation may have passed when it was repeated, for example in real time. If this field is
     /// true, such passes are ignored.
     pub overrules_real_clock: bool,
+    /// Whether a run costs points if it passed the course's Go test, but violated safety.
+    pub charges_unsafe_runs: bool,
     /// The name of the time zone of the class. `None` if the class has no due date.
     pub(crate) time_zone: Option<String>,
     /// Removes the paths of the instructor's machine from the students' reports.
@@ -77,6 +80,10 @@ impl ReportWriter<'_> {
         if self.overrules_real_clock {
             let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
             tests.for_each(reports::counts::TestCounts::overrule_real_clock);
+        }
+        if self.charges_unsafe_runs {
+            let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
+            tests.for_each(reports::counts::TestCounts::charge_unsafe_runs);
         }
         entry.row = if entry.counts.is_empty() {
             Row { score: Score::none_of(self.full_score).rounded(), ..row }
@@ -138,6 +145,7 @@ impl ReportWriter<'_> {
             Some(version) => json!([inputs, version]),
             None => inputs,
         };
+        let inputs = if self.charges_unsafe_runs { json!([inputs, "unsafe runs"]) } else { inputs };
         self.settings_hash() + &hash_json(&inputs)
     }
 
@@ -198,6 +206,7 @@ impl ReportWriter<'_> {
         let options = Options { width: REPORT_WIDTH, color: false };
         let mut full_report = report.clone();
         full_report.overrule_real_clock(self.overrules_real_clock);
+        full_report.charge_unsafe_runs(self.charges_unsafe_runs);
         self.scoring.scheme.mark(&mut full_report);
         if let Some(marks) = &mut full_report.score {
             let points = entry.row.earned.map(|_| entry.row.score.points);

@@ -66,6 +66,8 @@ pub struct Counted {
     /// Applies to tests that failed in the simulation, but passed on the real clock or in a second
     /// attempt. If true, the original simulated runs of these tests are graded.
     pub overrules_real_clock: bool,
+    /// Whether a run costs points if it passed the course's Go test, but violated safety.
+    pub charges_unsafe_runs: bool,
 }
 
 /// The reason why a hand-in was selected for the grade.

@@ -336,7 +336,8 @@ impl<'a> Forecast<'a> {
             }
             // No run has passed, but the rule for flaky tests still allows points.
             let is_open = index.is_some_and(|index| !self.session.hang_tracker.is_lost(index));
-            undecided += usize::from(is_open && test.passed() == 0 && test.not_made() > 0);
+            undecided +=
+                usize::from(is_open && test.scored_as_passed() == 0 && test.not_made() > 0);
         }
         // Mention the slow tests and the tests without runs only if time has run out. In an interim
         // report, these tests may still finish.

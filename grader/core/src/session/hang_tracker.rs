@@ -121,10 +121,12 @@ impl HangTracker {
     pub(crate) fn record_result(&self, test: usize, result: &RunResult) {
         let test_counts = &self.tests[test];
         let contract_counts = &self.contracts[self.contract_indices[test]];
-        if result.passed() {
+        if result.earns_points() {
             test_counts.has_passed.store(true, Ordering::Relaxed);
             contract_counts.has_passed.store(true, Ordering::Relaxed);
-        } else if has_hung(result) {
+            return;
+        }
+        if has_hung(result) {
             test_counts.hung_runs.fetch_add(1, Ordering::Relaxed);
             let is_slow = result.wall_s >= SLOW_HANG_S;
             contract_counts.hung_runs.fetch_add(is_slow.into(), Ordering::Relaxed);

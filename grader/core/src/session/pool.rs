@@ -219,10 +219,8 @@ fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunR
         record
             .warnings
             .push(format!("{reason}. The run was therefore repeated on the {clock} clock"));
-        // If the first attempt took no wall-clock time, the judge did not simulate the lab at all.
-        // That attempt observed no failure, so the rerun does not count as a replacement.
         record.is_replacement =
-            first_attempt.record.as_ref().is_none_or(|first| first.wall_s > 0.0);
+            first_attempt.record.as_ref().is_none_or(|first| !first.is_unsupported);
     }
     rerun
 }

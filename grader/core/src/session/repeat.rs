@@ -119,11 +119,11 @@ impl RetryState {
                     Some(FailureClass::Internal) => second,
                     Some(second_class) if second_class == class => first,
                     Some(FailureClass::Died) if !is_real_clock => self.resolve_crash(second, retry),
-                    _ if second.passed() && trace_hash(&second).is_none() => match class {
+                    _ if second.earns_points() && trace_hash(&second).is_none() => match class {
                         FailureClass::Limit | FailureClass::Internal => first,
                         _ => mark_undetermined(first),
                     },
-                    _ if second.passed() && class == FailureClass::Limit => {
+                    _ if second.earns_points() && class == FailureClass::Limit => {
                         self.confirm_pass(first, second, retry)
                     }
                     _ => self.replace_result(first, second),
@@ -149,7 +149,7 @@ impl RetryState {
             _ if third.ending == Ending::Cancelled => third,
             Some(FailureClass::Machine) => mark_undetermined(third),
             Some(FailureClass::Internal) => third,
-            _ if third.passed() && trace_hash(&third) == trace_hash(&second) => {
+            _ if third.earns_points() && trace_hash(&third) == trace_hash(&second) => {
                 self.replace_result(first, second)
             }
             _ => mark_nondeterministic(first),
@@ -174,13 +174,13 @@ impl RetryState {
                     }
                     thread::sleep(RETRY_DELAYS[1]);
                 }
-                _ if !next.passed() && last_pass.is_none() => {
+                _ if !next.earns_points() && last_pass.is_none() => {
                     return self.replace_result(first, next);
                 }
                 // The seed does not determine this run, so a pass proves nothing. Keep the crash as
                 // the result.
                 _ if trace_hash(&next).is_none() => return first,
-                _ if !next.passed()
+                _ if !next.earns_points()
                     || last_pass
                         .as_ref()
                         .is_some_and(|previous| trace_hash(previous) != trace_hash(&next)) =>
@@ -211,10 +211,10 @@ impl RetryState {
             return first;
         }
         let second = self.retry_until_undisturbed(&mut retry);
-        if second.passed() {
+        if second.earns_points() {
             if self.starts_programs && trace_hash(&second) != trace_hash(&first) {
                 let third = self.retry_until_undisturbed(&mut retry);
-                if third.passed() && trace_hash(&third) == trace_hash(&second) {
+                if third.earns_points() && trace_hash(&third) == trace_hash(&second) {
                     return self.replace_result(first, second);
                 }
             }
@@ -251,7 +251,7 @@ impl RetryState {
     /// reached `max_replacements`, returns `first` marked as undetermined.
     fn replace_result(&self, first: RunResult, second: RunResult) -> RunResult {
         let is_over_limit = self.disturbed_runs.fetch_add(1, Relaxed) >= self.max_replacements;
-        if is_over_limit && second.passed() { mark_undetermined(first) } else { second }
+        if is_over_limit && second.earns_points() { mark_undetermined(first) } else { second }
     }
 }
 
@@ -279,10 +279,10 @@ enum FailureClass {
 }
 
 impl FailureClass {
-    /// Classifies the failure of a run. Returns `None` if the run passed, needs the real clock, or
-    /// is already undetermined.
+    /// Classifies the failure of a run. Returns `None` if the run costs no points, needs the real
+    /// clock, or is already undetermined.
     fn from_result(result: &RunResult) -> Option<Self> {
-        let kind = result.failure()?.kind;
+        let kind = result.failure().filter(|_| !result.earns_points())?.kind;
         Some(match result.cause {
             _ if kind == FailureKind::Internal => Self::Internal,
             _ if kind.says_nothing() => return None,

@@ -22,7 +22,7 @@ pub(crate) struct UsualTime {
 impl UsualTime {
     /// Records `finished`, unless it failed. A failed run may have hung itself.
     pub(crate) fn record(&mut self, finished: &FinishedRun) {
-        if !finished.result.passed() {
+        if !finished.result.earns_points() {
             return;
         }
         self.has_passed = true;

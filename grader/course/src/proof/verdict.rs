@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use protocol::{Catalogue, SuiteInfo, SuiteKind};
-use reports::Report;
 use reports::model::TestReport;
 use reports::remarks::listed;
 use reports::units::plural;
+use reports::{Report, TestVerdict};
 
 use super::Proof;
 use super::controls::{Control, Role};
@@ -107,15 +107,20 @@ pub(super) fn is_unfinished(report: &Report) -> bool {
 fn is_passed(test: &TestReport) -> bool {
     let has_full_points = match test.score.map(reports::score::Score::rounded) {
         Some(score) if score.of > 0.0 => score.points >= score.of,
-        _ => test.is_passed(),
+        _ => passed_all_runs(test),
     };
     has_full_points && (test.errors == 0 || test.lacks_verdicts())
+}
+
+/// Returns whether all planned runs of `test` are scored as passed.
+fn passed_all_runs(test: &TestReport) -> bool {
+    test.scored_verdict() == TestVerdict::Pass && test.not_made() == 0
 }
 
 /// Returns lines of text that describe how `test` failed and how to replay the failure.
 fn describe_failure(test: &TestReport) -> String {
     let Some(failure) = test.failures.first() else {
-        let reason = if test.is_passed() {
+        let reason = if passed_all_runs(test) {
             "the test passed, but did not earn full points"
         } else {
             test.words()

@@ -154,7 +154,9 @@ fn raft_checkers_report_the_violated_property_for_each_injected_bug() {
     let report = run_and_read_report(&dir, ALL_BUGS_ARGS, TESTS_FAILED);
     for bug in bugs {
         let test = bug.find_test_result(&report);
-        assert_eq!(test["verdict"] == "pass", bug.warns, "{test:#}");
+        let is_only_unsafe = test["unsafe_runs"] == test["failed"] || test["verdict"] == "pass";
+        assert_eq!(is_only_unsafe, bug.warns, "{test:#}");
+        assert!(bug.property.is_none() || test["verdict"] != "pass", "{test:#}");
         let is_warned = |name| test["warnings"].to_string().contains(&format!("Figure 2 ({name})"));
         assert!(bug.departure.as_ref().is_none_or(is_warned), "{test:#}");
         assert!(bug.is_detected_in(&report), "{test:#}");

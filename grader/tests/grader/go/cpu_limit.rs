@@ -3,7 +3,7 @@
 use needs::needs;
 
 use super::{FLAKY, UNDETERMINED, first_failure, grader, run_and_read_report};
-use crate::TestDir;
+use crate::{TestDir, read};
 
 /// Hashing costs CPU time but no simulated time, so the loops reach the CPU limit first.
 const TESTS_SOURCE: &str = r#"package stall
@@ -89,7 +89,31 @@ fn deadlock_is_reported_even_while_a_socket_is_listening() {
 #[test]
 #[ignore = "slow"]
 fn fallback_to_the_real_clock_still_offers_a_simulated_replay_command() {
-    let report = run_and_read_report(&dir_with_stalls(), "-S stall --count 1 reads-file-time", 0);
+    let words = "-S stall --count 1 reads-file-time";
+    let report = run_and_read_report(&dir_with_stalls(), words, UNDETERMINED);
     let replay = report["suites"][0]["tests"][0]["warnings"][0]["replay"].as_str();
     assert!(replay.is_some_and(|line| !line.contains("--clock real")), "{report:#}");
+}
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn run_that_stalls_and_then_passes_on_the_real_clock_is_not_green_in_any_report() {
+    let dir = dir_with_stalls();
+    let test = "package stall\n\nimport (\"net\"; \"os\"; \"testing\")\n\n\
+                func TestHangs(t *testing.T) {\n\
+                listener, _ := net.Listen(\"unix\", os.TempDir()+\"/socket\")\n\
+                if isSimulated() { listener.Accept() } }\n";
+    dir.write("stall/hangs_test.go", test);
+    let report =
+        run_and_read_report(&dir, "-S stall hangs --junit junit.xml --tap out.tap", UNDETERMINED);
+    let test = &report["suites"][0]["tests"][0];
+    assert_eq!((&test["verdict"], &test["replaced_runs"]), (&"undetermined".into(), &1.into()));
+    assert!(read(&dir.path("junit.xml")).contains("<error "));
+    assert!(read(&dir.path("out.tap")).contains("not ok 1"));
+
+    let shard = "run -S stall --tests stall hangs --seed 1 --shard 1/1 --part part";
+    grader(&dir, shard).assert().success();
+    grader(&dir, "merge part").assert().code(UNDETERMINED);
+    run_and_read_report(&dir, "-S stall hangs --clock real", 0);
 }

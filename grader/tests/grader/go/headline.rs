@@ -23,6 +23,7 @@ fn violation_also_found_in_passing_runs_is_not_the_main_failure() {
     edit_raft_file(&dir, "log.go", &[["saved.Term", "saved.Log[len(saved.Log)-1].Term"]]);
     dir.write("lab/raft/unlucky_test.go", UNLUCKY_TEST);
     let args = "--test go/unlucky --count 16 --seed 1";
+    dir.write("grader.toml", "[go]\nviolations = 'warn'");
     let failure = first_failure(&run_and_read_report(&dir, args, FLAKY));
     assert_eq!(failure["message"], "the coin shows tails");
     assert_contains_all(
@@ -34,7 +35,14 @@ fn violation_also_found_in_passing_runs_is_not_the_main_failure() {
     let stdout = String::from_utf8_lossy(&analysis.get_output().stdout);
     assert_contains_all(&stdout, &["failed: the coin shows tails"]);
 
-    // If violations fail a run, the violation is the failure.
+    // By default, the failure that costs points is listed next to the violation.
+    dir.write("grader.toml", "");
+    let report = run_and_read_report(&dir, args, TESTS_FAILED);
+    let test = &report["suites"][0]["tests"][0];
+    assert_eq!(test["failures"][0]["runs"], test["unsafe_runs"]);
+    assert_eq!(test["failures"][1]["message"], "the coin shows tails");
+
+    // If violations cost points, the violation is the failure.
     dir.write("grader.toml", "[go]\nviolations = 'fail'");
     let args = "--test go/unlucky --count 4 --seed 1";
     let failure = first_failure(&run_and_read_report(&dir, args, TESTS_FAILED));

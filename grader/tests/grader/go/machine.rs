@@ -74,10 +74,10 @@ fn subprocesses_use_the_simulated_clock_on_kernels_without_pidfd_open() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn lab_with_subprocesses_passes_when_pidfd_open_is_denied() {
+fn lab_with_subprocesses_falls_back_to_the_real_clock_if_pidfd_open_is_denied() {
     let dir = dir_with_family_lab();
     deny_syscall(PIDFD_OPEN, Errno::PERM);
-    let report = run_and_read_report(&dir, "-S family --count 2", 0).to_string();
+    let report = run_and_read_report(&dir, "-S family --count 2", UNDETERMINED).to_string();
     assert!(!report.contains("stuck in a system call"), "{report}");
 }
 

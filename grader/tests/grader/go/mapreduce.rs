@@ -134,9 +134,11 @@ fn builtin_shell_interpreter_gives_the_same_verdicts_as_bash() {
     for clock in ["sim", "real"] {
         let report =
             run_and_read_report(&dir, &format!("-S other/main --clock {clock}"), TESTS_FAILED);
-        for id in ["shell/constructs", "verdicts/later", "verdicts/real-bash"] {
+        for id in ["shell/constructs", "verdicts/later"] {
             assert_eq!(find_test(&report, id)["verdict"], "pass", "{id}: {report:#}");
         }
+        let after_fallback = if clock == "sim" { "undetermined" } else { "pass" };
+        assert_eq!(find_test(&report, "verdicts/real-bash")["verdict"], after_fallback);
         assert_eq!(find_test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
         let warned = find_test(&report, "verdicts/real-bash")["warnings"].to_string();
         assert_eq!(warned.contains("main/verdicts.sh:9 uses the redirection `<<`"), clock == "sim");

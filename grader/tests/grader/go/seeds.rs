@@ -58,9 +58,9 @@ fn run_falls_back_to_the_real_clock_if_synctest_cannot_advance_time() {
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
     add_test(&dir, "Lock", "sync time", &WAITS_FOR_TIMED_UNLOCK.replace("Minute", "Millisecond"));
     add_test(&dir, "Year", "time", "if time.Now().UTC().Year() != 2027 { t.Fatal(time.Now()) }");
-    let report = run_and_read_report(&dir, "go --count 2", 0);
+    let report = run_and_read_report(&dir, "go --count 2", UNDETERMINED);
     let test = &report["suites"][0]["tests"][0];
-    assert_eq!((&test["verdict"], &test["warnings"][0]["runs"]), (&"pass".into(), &2.into()));
+    assert_eq!((&test["replaced_runs"], &test["warnings"][0]["runs"]), (&2.into(), &2.into()));
     let message = "this run cannot be graded on the simulated clock: a goroutine waits for a \
                    mutex, or for a channel created before the test started. The run was therefore \
                    repeated on the real clock";

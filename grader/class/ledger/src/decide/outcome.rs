@@ -18,6 +18,7 @@ use crate::history::short;
 use crate::ledger::TestResult;
 use crate::penalty::{Adjustment, Cost, Deadline, HandGraded};
 use crate::policy::Exception;
+use crate::questions::class::{self, UnsafeRuns};
 use crate::questions::points::{self, Interpretation};
 
 /// The grade of a row of the class summary in one `Scenario`, which assumes one value for each
@@ -173,6 +174,14 @@ impl<'a> Scenario<'_, 'a> {
         counted: &mut Counted,
     ) -> Cow<'r, [SuiteCounts]> {
         let mut counts = Cow::Borrowed(&result.counts[..]);
+        let mut tests = result.counts.iter().flat_map(|suite| &suite.tests);
+        if tests.any(|test| test.unsafe_runs > 0)
+            && self.choose(class::proven_violations()) == UnsafeRuns::CostPoints
+        {
+            counted.charges_unsafe_runs = true;
+            let tests = counts.to_mut().iter_mut().flat_map(|suite| &mut suite.tests);
+            tests.for_each(TestCounts::charge_unsafe_runs);
+        }
         for question in &result.questions {
             let mut typed = points::about_result(question);
             if question.topic == Topic::Disputed {
@@ -223,6 +232,7 @@ impl<'a> Scenario<'_, 'a> {
             is_chosen: selected.is_chosen,
             why_gone: None,
             overrules_real_clock: false,
+            charges_unsafe_runs: false,
         }
     }
 }

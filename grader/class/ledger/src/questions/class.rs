@@ -109,3 +109,26 @@ pub(crate) fn teams_or_tutorials() -> TypedDoubt<Groups> {
             "yes, grade one upload for all members of a group",
         )
 }
+
+/// How a run is scored if it passed the course's Go test, but violated a safety property.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UnsafeRuns {
+    KeepPoints,
+    CostPoints,
+}
+
+/// Returns the question of whether proven safety violations cost points. It has the same ID for
+/// every student, so one answer also applies to work that is graded later.
+pub(crate) fn proven_violations() -> TypedDoubt<UnsafeRuns> {
+    let text = "Some submissions pass your tests, but `grader` has proved that their Raft is \
+                unsafe. Their reports show the violations. Should such violations cost points? \
+                Your answer applies to the whole class.";
+    TypedDoubt::new(Doubt::new(Topic::Class, &[stored_keys::VIOLATIONS_COST_POINTS], text))
+        .with_accept(UnsafeRuns::KeepPoints, "keep-points", "no, only your tests decide the points")
+        .with_answer(
+            UnsafeRuns::CostPoints,
+            "cost-points",
+            "yes, grade each run with a violation as failed",
+            Role::IfDifferent,
+        )
+}
