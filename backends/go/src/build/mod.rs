@@ -249,6 +249,12 @@ impl<'a> GoBuilder<'a> {
         if !assembly_refusals.is_empty() && !self.base.allow_unsafe {
             return Err(refused(&name, folder, &assembly_refusals));
         }
+        if has_course && !allows_unsafe {
+            let helper_refusals = refusals::check_test_helpers(&lab);
+            if !helper_refusals.is_empty() {
+                return Err(refused(&name, folder, &helper_refusals));
+            }
+        }
         if let Some(interface) = lab.scenario_interface.clone() {
             player::add_to_lab(&mut lab, &interface);
         }

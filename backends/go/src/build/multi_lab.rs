@@ -101,23 +101,11 @@ impl GoBuilder<'_> {
         let parts = if let Some(course) = &submission.course {
             self.course_lab_catalogues(course)?
         } else {
-            let mut labs = Vec::new();
-            for package in &submission.labs {
-                let lab_folder = submission.lab_path(package);
-                // If a lab cannot be read, only add a note to the report. The lab's tests are
-                // unknown, so they cannot be reported as failed.
-                match Lab::read(package) {
-                    Ok(lab) => labs.push((lab_folder, lab, package.is_further)),
-                    Err(error) => {
-                        notes.push(format!(
-                            "the lab `{}` is not graded: {error:#}",
-                            lab_folder.display()
-                        ));
-                    }
-                }
-            }
+            let labs = submission.labs.iter().map(|package| {
+                (submission.lab_path(package), Lab::read(package).ok(), package.is_further)
+            });
             self.lab_catalogues(
-                labs,
+                labs.collect(),
                 submission.labs.iter().filter(|lab| !lab.is_further).count() == 1,
             )?
         };
@@ -174,7 +162,7 @@ impl GoBuilder<'_> {
 
     fn course_lab_catalogues(&self, course: &Course) -> Result<Vec<LabCatalogue>> {
         let lab = |lab_course: Course| {
-            Ok((lab_course.package.clone(), read_course_lab(&lab_course)?, false))
+            Ok((lab_course.package.clone(), Some(read_course_lab(&lab_course)?), false))
         };
         self.lab_catalogues(course.each().into_iter().map(lab).collect::<Result<_>>()?, false)
     }
@@ -184,28 +172,34 @@ impl GoBuilder<'_> {
     /// Each element of `labs` has the lab's folder, the lab, and whether the lab is outside the
     /// course's main module. If `has_one_main_lab` is true, the only lab in the main module keeps
     /// its suite IDs unchanged.
+    ///
+    /// A lab is `None` if it cannot be read. Its tests are then unknown, so it gets the single test
+    /// `build`, which fails with the reason.
     fn lab_catalogues(
         &self,
-        labs: Vec<(PathBuf, Lab, bool)>,
+        labs: Vec<(PathBuf, Option<Lab>, bool)>,
         has_one_main_lab: bool,
     ) -> Result<Vec<LabCatalogue>> {
         let custom_suites = &self.base.settings.suites;
-        suites::compile_patterns(
-            &labs.iter().flat_map(|(_, lab, _)| lab.test_names()).collect::<Vec<_>>(),
-            custom_suites,
-        )?;
+        let all_tests = labs.iter().flat_map(|(_, lab, _)| lab).flat_map(Lab::test_names);
+        suites::compile_patterns(&all_tests.collect::<Vec<_>>(), custom_suites)?;
         let names: Vec<_> =
             labs.iter().map(|(folder, _, is_further)| (base_name(folder), *is_further)).collect();
         let mut parts = Vec::new();
         let mut used_ids = Vec::new();
         for (folder, lab, is_further) in labs {
-            let tests = lab.test_names();
+            let tests = lab.as_ref().map_or_default(Lab::test_names);
             let has_test = |pattern: &str| {
                 Regex::new(pattern).is_ok_and(|regex| tests.iter().any(|test| regex.is_match(test)))
             };
             let mut lab_suites = custom_suites.clone();
             lab_suites.retain(|_, pattern| has_test(pattern));
-            let mut catalogue = lab_catalogue(&lab, &lab_suites)?;
+            let mut catalogue = if let Some(lab) = &lab {
+                lab_catalogue(lab, &lab_suites)?
+            } else {
+                let tests = ["TestBuild".to_owned()];
+                suites::create_catalogue(&folder.to_string_lossy(), &tests, &lab_suites)?
+            };
             let same_name_labs = names.iter().filter(|(lab_name, other_is_further)| {
                 *lab_name == base_name(&folder) && (is_further || !other_is_further)
             });

@@ -4,6 +4,7 @@
 //! of the tests, or change the meaning of identifiers in them. An honest solution does not need
 //! such code. `testing/forgeries` contains attempts to forge a verdict, and none of them passes.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::imports::STAGED_VENDOR_FOLDER;
@@ -11,7 +12,8 @@ use super::lab::{Lab, SourceFile};
 use super::player::PLAYER_PACKAGE;
 use super::stage::HARNESS_PACKAGE;
 use crate::plan::is_test;
-use crate::plan::syntax::{GoFile, Name, find_word_line};
+use crate::plan::missing::undeclared_names;
+use crate::plan::syntax::{GoFile, Name, find_word_line, tokenize};
 use crate::refusal::Refusal;
 
 /// The advice that is shown after a submission is rejected for forbidden code. It mentions
@@ -93,6 +95,45 @@ pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
         Some(Refusal { file: lab.display_path(path), line: None, why: why.to_owned() })
     };
     lab.assembly.submitted_paths.iter().filter_map(refusal).collect()
+}
+
+/// Returns a `Refusal` for each submitted test helper that the course's files call. The course has
+/// then left a part of its tests, such as `config.go`, out of its folder, so the submission would
+/// supply the checks that judge it.
+pub(super) fn check_test_helpers(lab: &Lab) -> Vec<Refusal> {
+    let (course_files, submitted): (Vec<_>, Vec<_>) =
+        lab.files.iter().partition(|(_, file)| file.is_from_course);
+    let mut refusals = Vec::new();
+    for (path, SourceFile { text, .. }) in submitted {
+        let takes_test = |function: &&Name| {
+            let parameters = text[function.byte_range.end..].split(')').next();
+            parameters.is_some_and(|parameters| parameters.contains("testing.T"))
+        };
+        let functions = GoFile::read(text).functions;
+        let helpers: Vec<&Name> = functions.iter().filter(takes_test).collect();
+        if helpers.is_empty() {
+            continue;
+        }
+        let neighbours = course_files.iter().filter(|(other, _)| other.parent() == path.parent());
+        let mut needed = BTreeSet::new();
+        for (_, file) in neighbours.clone() {
+            needed.extend(undeclared_names(&tokenize(&file.text)));
+        }
+        for (_, file) in neighbours {
+            for declared in GoFile::read(&file.text).functions {
+                needed.remove(&*declared.text);
+            }
+        }
+        if let Some(helper) = helpers.iter().find(|helper| needed.contains(&*helper.text)) {
+            let why = format!(
+                "the course's tests call `{}`, but a submission may not supply a part of the \
+                 tests. The course must add this file to its tests folder",
+                helper.text
+            );
+            refusals.push(Refusal { file: lab.display_path(path), line: Some(helper.line), why });
+        }
+    }
+    refusals
 }
 
 /// Returns the original import path of a vendored package, given its `path` in the build folder.

@@ -88,7 +88,7 @@ impl Course {
             (Some(package), _) if course.has_only_tests(package) => Err(usage_error(&format!(
                 "the tests are in the package `{}`, which contains no student code. --tests works \
                  only if the tests are in the same package as the students' code. Copy your tests \
-                 into each submission, and run `grader` without --tests",
+                 into each submission, and pass the submission's folder with both -S and --tests",
                 package.display()
             ))),
             (Some(package), _) => {

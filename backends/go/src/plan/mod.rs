@@ -15,7 +15,7 @@
 pub(crate) mod constraints;
 pub mod course;
 pub mod handed_in;
-mod missing;
+pub(crate) mod missing;
 pub mod package;
 pub(crate) mod script;
 mod skeleton;

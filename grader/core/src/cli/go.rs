@@ -11,7 +11,8 @@ pub struct GoArgs {
     /// Folder with the course's own test files (Go labs only)
     ///
     /// The folder must have the same layout as the Go module. Its tests and other files replace the
-    /// submission's files of the same name.
+    /// submission's files of the same name. A lab in Go needs this option in CI and for points. To
+    /// use the submission's own tests there, pass the submission's folder, as in `--tests .`.
     #[arg(long, env = "GRADER_TESTS", value_name = "DIR", hide_env_values = true)]
     pub tests: Option<PathBuf>,
     /// Run the tests with Go's race detector (Go labs only)

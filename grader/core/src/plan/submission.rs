@@ -137,10 +137,22 @@ impl Source {
     }
 
     /// Finds the single Go package in or below `folder` that matches the course's test files in
-    /// `tests`.
+    /// `tests`. If `tests` is the submission's own folder, the submission's own tests are used.
     pub fn find_go_upload(folder: &Path, tests: &Path, settings: &GoSettings) -> Result<Self> {
         let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
-        let course = Course::read(tests, settings, Some(&folder))?;
+        let course = Course::read(tests, settings, Some(&folder));
+        // `tests` may also be the root of the repository, with `folder` as one of its packages.
+        let is_tested_package = |course: &Course| course.folder.join(&course.package) == folder;
+        let is_own_folder = |tests: PathBuf| {
+            tests == folder || tests == folder.join("src") || tests.join("src") == folder
+        };
+        if (tests.canonicalize().is_ok_and(is_own_folder)
+            || course.as_ref().is_ok_and(is_tested_package))
+            && let Some(labs) = GoPackage::find(&folder)
+        {
+            return Ok(labs.into());
+        }
+        let course = course?;
         let mut package = search::require_single(
             &folder,
             handed_in::all(&folder, &folder, &course, handed_in::DEPTH),

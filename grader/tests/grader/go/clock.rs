@@ -17,7 +17,9 @@ fn dir_with_clock_tests() -> TestDir {
 
 /// Runs each selected Go test in `clock/passes` once, and returns the run records by test ID.
 fn run_for_records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
-    let args = format!("run -S clock/passes --seed 1 --shard 1/1 --part part.jsonl {options}");
+    let args = format!(
+        "run -S clock/passes --tests clock/passes --seed 1 --shard 1/1 --part part.jsonl {options}"
+    );
     grader(dir, &args).assert().success();
     let part = read(&dir.path("part.jsonl"));
     std::fs::remove_file(dir.path("part.jsonl")).expect("removed");
@@ -113,7 +115,7 @@ fn report_shows_the_root_cause_as_the_failure_message() {
         "go/waits-for-failed-goroutine: fails_test.go:75: 2 clients hold the lock",
     ];
     assert_eq!(tests.iter().map(describe).collect::<Vec<_>>(), expected);
-    assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");
+    assert_eq!(report["totals"]["undetermined"], 3, "{report:#}");
 }
 
 #[needs(seeded_go)]

@@ -267,7 +267,7 @@ fn exploration_points_can_be_withheld_if_raft_rpcs_are_unrecognized() {
     dir.write("grader.toml", "[points]\nunobserved = 'withhold'\nsuites.explore = 5\n");
     run_for_output(
         &dir,
-        "run --test InitialElection --explore 1runs --gradescope score.json",
+        "run --tests lab --test InitialElection --explore 1runs --gradescope score.json",
         None,
         0,
     );

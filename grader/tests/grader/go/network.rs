@@ -132,7 +132,9 @@ fn sandbox_without_namespaces_allows_tcp_only_if_course_tests_use_tcp() {
     let (_holder, address) = reserve_port();
     let listens = listen_test_source("tcp", &address);
     dir.write("grader.toml", "test = 'Listens'\n[go]\ntests = 'course'\n");
-    dir.write("lab/raft/listens.go", &listens.replace("TestListens", "listens"));
+    let function =
+        listens.replace("TestListens(t *testing.T)", "listens(t interface{ Fatal(...any) })");
+    dir.write("lab/raft/listens.go", &function.replace("\"testing\"; ", ""));
     let calls = "package raft\nimport \"testing\"\nfunc TestListens(t *testing.T) { listens(t) }\n";
     dir.write("course/raft/listens_test.go", calls);
     let refused = run_for_output(&dir, "run", TESTS_FAILED);

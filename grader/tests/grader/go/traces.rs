@@ -78,8 +78,9 @@ fn report_of_a_safety_violation_includes_a_log_and_a_timeline() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn safety_violation_in_a_passing_run_is_a_warning_by_default() {
+fn safety_violation_in_a_passing_run_is_a_warning_if_the_course_chooses_so() {
     let dir = dir_with_go_course();
+    dir.write("grader.toml", "[go]\nviolations = 'warn'");
     super::bugs::plant_all(&dir);
     let words = "--test go/forgets_its_term --count 1 --seed 1";
     let ended = grader(&dir, &format!("run {words}")).assert().success();
@@ -144,7 +145,7 @@ fn unrecognized_log_entry_format_causes_a_note_but_costs_no_points() {
         &[wrapped, ["entry(index).Command", "entry(index).Command[0]"]],
     );
     dir.write("grader.toml", "[points]\nunobserved = 'withhold'");
-    let words = "run --test 4b/fail-agree --count 1 --seed 1 --json report.json";
+    let words = "run --tests lab --test 4b/fail-agree --count 1 --seed 1 --json report.json";
     let ended = grader(&dir, words).assert().success();
     let stdout = String::from_utf8_lossy(&ended.get_output().stdout).into_owned();
     let stdout = stdout.split_whitespace().collect::<Vec<_>>().join(" ");

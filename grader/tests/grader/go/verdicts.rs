@@ -14,7 +14,7 @@ use crate::read;
 pub(super) fn assert_passes_reproducibly(lab: &str, test_count: usize) {
     let dir = dir_with_warm_cache(&format!("list -S lab/{lab}"));
     let hashes = |part: &str| -> BTreeMap<String, String> {
-        let args = format!("run -S lab/{lab} --seed 1 --shard 1/1 --part {part}");
+        let args = format!("run -S lab/{lab} --tests lab --seed 1 --shard 1/1 --part {part}");
         grader(&dir, &args).assert().success();
         let text = read(&dir.path(part));
         let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
