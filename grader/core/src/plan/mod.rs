@@ -13,6 +13,7 @@ pub mod search;
 pub mod seeds;
 pub mod select;
 pub mod submission;
+mod test_source;
 pub mod toolkit;
 
 use std::ffi::OsString;
@@ -386,15 +387,12 @@ impl RunPlan {
         } else {
             Coverage::MainContracts
         };
+        let is_for_points = gives_points || scoring.has_point_settings || shard.is_some();
+        test_source::check(&source, &args.submission, &tests.selection, base, is_for_points)?;
         // Trusted code may run without isolation. The first run of each test is isolated anyway, so
         // trusting the code only matters if there are further runs.
         let has_more_runs = tests.count > 1 || tests.explore.is_some();
-        if is_own_code
-            && has_more_runs
-            && !gives_points
-            && !scoring.has_point_settings
-            && shard.is_none()
-        {
+        if is_own_code && has_more_runs && !is_for_points {
             tests.environment.mark_trusted();
         }
         isolation::validate(tests.environment.isolation, &source)?;
