@@ -55,8 +55,7 @@ pub(super) fn check(
 /// Returns the settings file in use, if it was found inside the submitted folder.
 fn submitted_settings_file<'a>(args: &SubmissionArgs, base: &'a BaseConfig) -> Option<&'a Path> {
     let file = base.settings.file.as_ref().filter(|file| !file.is_explicit)?;
-    // In CI, the working directory is the submitted repository, whatever its settings file says.
-    let configured = base.settings.submission.as_ref().filter(|_| !protocol::is_ci());
+    let configured = base.settings.submission.as_ref();
     let folder = args.submission.as_ref().or(configured).unwrap_or(&base.working_dir);
     let (folder, path) = (folder.canonicalize().ok()?, file.path.parent()?.canonicalize().ok()?);
     path.starts_with(folder).then_some(&file.path)

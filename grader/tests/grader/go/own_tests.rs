@@ -40,13 +40,12 @@ fn run_refuses_a_submissions_own_go_tests_in_ci_and_for_points() {
 }
 
 #[test]
-fn settings_file_in_a_repository_cannot_choose_the_go_tests_in_ci() {
+fn settings_file_in_a_repository_cannot_choose_the_go_tests() {
     let dir = TestDir::new();
-    dir.write("repo/x/a_test.go", EMPTY_TEST);
-    dir.write("repo/work/x/x.go", "package x");
-    for settings in ["[go]\ntests = '.'", "submission = 'work'\n[go]\ntests = 'x'"] {
-        dir.write("repo/grader.toml", settings);
-        assert_contains_all(&run_in(&dir, "repo", true, "--suite part2", USAGE), &["`--config`"]);
+    dir.write("repo/a_test.go", EMPTY_TEST);
+    dir.write("repo/grader.toml", "[go]\ntests = '.'");
+    for (is_ci, args) in [(true, "--suite part2"), (false, "--gradescope ../results.json")] {
+        assert_contains_all(&run_in(&dir, "repo", is_ci, args, USAGE), &["`--config`"]);
     }
 }
 
