@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
-use protocol::Clock;
+use protocol::{Clock, Isolation};
 use reports::compare::{Change, Compared, Comparison, Figure, render};
 use reports::terminal::Options;
 use reports::{Report, RunOutcome};
@@ -36,6 +36,32 @@ fn compare(before: &Report, after: &Report) -> Comparison {
 
 fn first_test_change(before: &Report, after: &Report) -> Change {
     compare(before, after).tests[0].change
+}
+
+#[test]
+fn comparison_accepts_reports_with_the_largest_number_of_runs() {
+    let mut huge = report_with_failures(1, 10);
+    huge.suites[0].tests[0].runs = u64::MAX;
+    assert_eq!(first_test_change(&huge, &huge), Change::Same);
+    let comparison = compare(&huge, &report_with_failures(1, 10));
+    assert_eq!(comparison.tests[0].change, Change::Flakier);
+    assert!(render(&comparison, Options { width: 80, color: false }).contains("flakier"));
+}
+
+#[test]
+fn costs_are_compared_only_if_both_or_neither_of_the_sessions_is_fully_isolated() {
+    let report = |isolation, rpcs| {
+        let mut report = report_with_failures(0, 20);
+        let sandbox = crate::fixtures::sandbox("auto", [None; 3]);
+        report.sandbox = Some(reports::Sandbox { isolation: Some(isolation), ..sandbox });
+        report.suites[0].tests[0].sampled_runs.iter_mut().for_each(|run| run.rpcs = Some(rpcs));
+        report
+    };
+    let before = report(Isolation::Auto, 100);
+    assert!(compare(&before, &report(Isolation::None, 200)).regressed());
+    let comparison = compare(&before, &report(Isolation::Full, 200));
+    let note = "costs are not compared, because the isolation changed from `auto` to `full`";
+    assert_eq!((comparison.regressed(), &comparison.notes[..]), (false, &[note.to_owned()][..]));
 }
 
 #[test]

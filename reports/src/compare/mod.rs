@@ -20,7 +20,7 @@ mod terminal;
 
 use std::collections::BTreeMap;
 
-use protocol::{Clock, Failure, cut};
+use protocol::{Clock, Failure, Isolation, cut};
 use serde::{Deserialize, Serialize};
 
 use crate::groups::Key;
@@ -211,7 +211,7 @@ impl Comparison {
         compared.extend(compare_time_limits(before, after));
         classify_rate_changes(&mut compared, alpha);
         let limits = compared.split_off(number_of_tests);
-        if are_costs_comparable(before, after) {
+        if why_costs_are_incomparable(before, after).is_none() {
             add_cost_changes(&mut compared, &old_tests, &new_tests, alpha);
         }
         Self {
@@ -252,23 +252,9 @@ fn report_origin(report: &Report) -> Side {
 
 /// Returns notes on how the two sessions differ, apart from the submission.
 fn session_differences(before: &Report, after: &Report) -> Vec<String> {
-    let mut notes = Vec::new();
-    if before.clock != after.clock {
-        let (old_clock, new_clock) = (before.clock, after.clock);
-        notes.push(format!(
-            "costs are not compared, because the clock changed from `{old_clock}` to `{new_clock}`"
-        ));
-    } else if before.clock == Clock::Real {
-        notes.push(
-            "costs are not compared, because costs on the real clock depend on the machine"
-                .to_owned(),
-        );
-    } else if before.policy != after.policy {
-        notes.push(
-            "costs are not compared, because the two sessions used different scheduling policies"
-                .to_owned(),
-        );
-    }
+    let reason = why_costs_are_incomparable(before, after);
+    let mut notes =
+        Vec::from_iter(reason.map(|reason| format!("costs are not compared, because {reason}")));
     let (old_version, new_version) = (before.tool.long_version(), after.tool.long_version());
     if old_version != new_version {
         notes.push(format!(
@@ -284,8 +270,21 @@ fn session_differences(before: &Report, after: &Report) -> Vec<String> {
     notes
 }
 
-fn are_costs_comparable(before: &Report, after: &Report) -> bool {
-    before.clock == Clock::Sim && after.clock == Clock::Sim && before.policy == after.policy
+/// Returns the reason why the costs in the two reports can differ although the code is the same.
+fn why_costs_are_incomparable(before: &Report, after: &Report) -> Option<String> {
+    let isolation = |report: &Report| report.sandbox.as_ref()?.isolation;
+    if before.clock != after.clock {
+        Some(format!("the clock changed from `{}` to `{}`", before.clock, after.clock))
+    } else if before.clock == Clock::Real {
+        Some("costs on the real clock depend on the machine".to_owned())
+    } else if before.policy != after.policy {
+        Some("the two sessions used different scheduling policies".to_owned())
+    } else {
+        // The mode `auto` isolates only the first run of a test, so its costs are those of `none`.
+        let (old, new) = isolation(before).zip(isolation(after))?;
+        ((old == Isolation::Full) != (new == Isolation::Full))
+            .then(|| format!("the isolation changed from `{old}` to `{new}`"))
+    }
 }
 
 fn run_counts(test: &TestReport) -> Counts {
