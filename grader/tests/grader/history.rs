@@ -1,7 +1,8 @@
 //! Tests of the session history: storing, listing, showing, comparing and deleting past sessions.
 
 use std::fs;
-use std::process::Command;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
 use snapbox::str;
@@ -137,6 +138,27 @@ fn history_cleanup_deletes_old_sessions_but_not_unrelated_files() {
     let mut left = files(&dir.path("history"));
     left.sort();
     assert_eq!(left, ["mine", "notes.txt"]);
+}
+
+#[test]
+fn sessions_of_watch_or_of_another_submission_do_not_push_out_a_session() {
+    let dir = TestDir::new();
+    dir.write("grader.toml", "[history]\nkeep-sessions = 1\n");
+    run_session(&dir, "--suite steady");
+    let first = session_ids(&dir).remove(0);
+    let other = dir.write_program("other-harness", &crate::read(&dir.path("fake-harness")));
+    dir.write("other-harness.env", &crate::read(&dir.path("fake-harness.env")));
+    for _ in 0..2 {
+        dir.grader("run steady").env("GRADER_HARNESS", &other).assert().success();
+        let mut command = dir.process_with_harness(crate::grader_path());
+        command.args(["watch", "steady"]).stdout(Stdio::null()).stderr(Stdio::piped());
+        let mut watch = command.spawn().expect("started");
+        let mut lines = BufReader::new(watch.stderr.take().expect("piped")).lines();
+        assert!(lines.any(|line| line.expect("text").starts_with("waiting for")));
+        watch.kill().and_then(|()| watch.wait()).expect("ended");
+    }
+    let sessions = list_sessions(&dir, "--all");
+    assert_eq!((sessions.len(), &sessions[2]["id"]), (3, &first.into()));
 }
 
 #[test]

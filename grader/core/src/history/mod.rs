@@ -41,6 +41,9 @@ const REPORT_FILE: &str = "report.json";
 /// Name prefix of session folders that are still being written.
 const UNFINISHED_PREFIX: &str = ".new-";
 
+/// The environment variable that `grader watch` sets for each `grader run` that it starts.
+pub const WATCH_VARIABLE: &str = "GRADER_STARTED_BY_WATCH";
+
 /// The folder of past sessions, together with its retention policy.
 #[derive(Clone, Debug)]
 pub struct HistoryStore {
@@ -64,6 +67,9 @@ pub struct SessionSummary {
     pub suites: Vec<String>,
     /// The totals from the session's report.
     pub totals: Totals,
+    /// Whether `grader watch` started the session.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub from_watch: bool,
 }
 
 impl HistoryStore {
@@ -140,6 +146,7 @@ impl SessionSummary {
             path: report.submission.path.as_ref().map(PathBuf::from),
             suites: attempted_suites(report).map(|suite| suite.id.clone()).collect(),
             totals: report.totals,
+            from_watch: std::env::var_os(WATCH_VARIABLE).is_some(),
         }
     }
 }

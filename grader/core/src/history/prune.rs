@@ -1,5 +1,6 @@
 //! Removes the stored sessions that exceed the age limit or the count limit.
 
+use std::collections::HashMap;
 use std::fs;
 use std::io;
 use std::time::{Duration, SystemTime};
@@ -14,7 +15,8 @@ use super::{HistoryStore, SessionSummary, UNFINISHED_PREFIX};
 pub struct Retention {
     /// Maximum age of a session in days, measured from its start.
     pub max_days: u32,
-    /// Maximum number of stored sessions, across all submissions.
+    /// Maximum number of stored sessions of each submission. The sessions of `grader watch` are
+    /// counted separately, because every saved file adds a session.
     pub max_sessions: usize,
 }
 
@@ -36,12 +38,13 @@ impl HistoryStore {
     pub fn prune(&self, now: Timestamp) -> io::Result<()> {
         let max_age = SignedDuration::from_hours(24 * i64::from(self.retention.max_days));
         let cutoff = now.checked_sub(max_age).unwrap_or(Timestamp::MIN);
-        let entries = self.entries();
-        let is_expired = |(index, entry): &(usize, &SessionSummary)| {
-            *index >= self.retention.max_sessions || entry.started < cutoff
-        };
-        for (_, entry) in entries.iter().enumerate().filter(is_expired) {
-            self.remove(entry)?;
+        let mut counts = HashMap::new();
+        for entry in self.entries() {
+            let count = counts.entry((entry.path.clone(), entry.from_watch)).or_insert(0);
+            *count += 1;
+            if *count > self.retention.max_sessions || entry.started < cutoff {
+                self.remove(&entry)?;
+            }
         }
         self.remove_unfinished()
     }
