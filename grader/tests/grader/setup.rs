@@ -208,6 +208,7 @@ added    ci/install-grader.sh
 added    ci/grader.tar.gz
 added    ci/.gitattributes
 updated  autograder.zip
+updated  .gitignore, so that git does not add the autograder
 
 "#]]
     );
@@ -269,4 +270,54 @@ error: cannot detect which lab the package in `lab` implements. Specify the lab 
 "#]]
     );
     assert_eq!(read(&dir.path("lab/.devcontainer/install.sh")), before);
+}
+
+/// Runs `git ARGS` in the folder `lab`, and returns its output.
+fn git(dir: &TestDir, args: &str) -> String {
+    let mut git = dir.process(Path::new("git"));
+    let output = git.args(args.split(' ')).current_dir(dir.path("lab")).output().expect("git");
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("a text")
+}
+
+fn assert_git_adds_no_autograder(dir: &TestDir) {
+    assert!(dir.path("lab/autograder.zip").is_file() && dir.path("lab/classroom50").is_dir());
+    git(dir, "init");
+    git(dir, "add .");
+    let added = git(dir, "ls-files");
+    assert!(added.contains("README.md"), "{added}");
+    assert!(!added.contains("autograder") && !added.contains("classroom50"), "{added}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn git_adds_no_autograder_in_a_new_starter() {
+    for kind in ["raft", "raft --language python"] {
+        let dir = TestDir::new();
+        run_for_output(&dir, &format!("new {kind} lab --ci gradescope,classroom50"), 0);
+        assert_git_adds_no_autograder(&dir);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn git_adds_no_autograder_after_setup_in_a_folder_with_its_own_gitignore() {
+    let dir = TestDir::new();
+    run_for_output(&dir, "new raft lab --language python", 0);
+    let own_lines = "/autograder.zip\n!*.zip\n/notes";
+    dir.write("lab/.gitignore", own_lines);
+    dir.write("lab/autograder.zip", "an older autograder");
+    run_for_output(&dir, "setup lab --ci gradescope,classroom50", 0);
+    assert!(dir.path("lab/autograder.zip.new").is_file());
+    assert_git_adds_no_autograder(&dir);
+    let patterns = read(&dir.path("lab/.gitignore"));
+    assert!(patterns.starts_with(&format!("{own_lines}\n")), "{patterns}");
+    run_for_output(&dir, "setup lab", 0);
+    assert_eq!(read(&dir.path("lab/.gitignore")), patterns);
+
+    git(&dir, "add --force classroom50");
+    let refusal = run_for_output(&dir, "setup lab", 2);
+    assert!(refusal.contains("`git rm -r --cached classroom50`"), "{refusal}");
+    dir.write("lab/.gitignore", &format!("!/classroom50\n{patterns}"));
+    run_for_output(&dir, "setup lab", 0);
 }

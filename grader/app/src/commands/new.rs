@@ -16,7 +16,7 @@ use crate::scaffold::draft::{File, PackageSpec};
 use crate::scaffold::hidden::HiddenTests;
 use crate::scaffold::installer::Installer;
 use crate::scaffold::update::GeneratedFiles;
-use crate::scaffold::{ci, course, folder, link, lock, name};
+use crate::scaffold::{ci, course, folder, ignore, link, lock, name};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 use crate::{build, proof};
@@ -62,6 +62,8 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
         files.extend(ci_files);
     }
     folder::create(&path, &files, |folder| {
+        ignore::exclude_from_git(folder, &ignore::autograder_names(&services))
+            .map_err(|stop| std::io::Error::other(stop.message))?;
         if language.is_some() {
             return Ok(());
         }

@@ -15,12 +15,12 @@ use crate::exit::{PASSED, Result, Stop};
 use crate::lab::Labs;
 use crate::plan::BaseConfig;
 use crate::proof::autograder::check_settings;
-use crate::scaffold::ci;
 use crate::scaffold::draft::File;
 use crate::scaffold::hidden::HiddenTests;
 use crate::scaffold::installer::Installer;
 use crate::scaffold::project::{Project, ProjectKind};
 use crate::scaffold::update::{FileChange, GeneratedFiles};
+use crate::scaffold::{ci, ignore};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 use crate::workers::environment::{Builder, Environment};
@@ -72,11 +72,12 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     if has_renamed_workflow {
         files.extend(ci::shared_workflow_files(&installer)?);
     }
+    let has_new_patterns = ignore::exclude_from_git(&path, &ignore::autograder_names(&services))?;
     let new_record = GeneratedFiles::from_files(&files, &base.settings, lab);
     let stale = record.remove_stale(&path, &new_record)?;
     let changes = record.update_files(&path, &files, &new_record, &installer)?;
 
-    let mut text = format_changes(&files, &changes, &stale);
+    let mut text = format_changes(&files, &changes, &stale, has_new_patterns);
     if has_renamed_workflow {
         text.push_str(
             "note: updated the folder `ci/`, but no CI workflow file, because no workflow file has \
@@ -107,19 +108,9 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     Ok(PASSED)
 }
 
-/// Prints a warning for each autograder in `folder` through which students could read hidden tests.
+/// Prints a warning if a platform publishes the hidden tests of an autograder in `folder`.
 pub(super) fn warn_of_autograders(folder: &Path, services: &[CiService], base: &BaseConfig) {
-    if base.hidden_tests.is_empty() {
-        return;
-    }
-    if services.contains(&CiService::Gradescope) {
-        let zip = folder.join(CiService::Gradescope.entry_file());
-        terminal::warn(&format!(
-            "`{}` contains your hidden tests. Do not give this file to students",
-            zip.display()
-        ));
-    }
-    if services.contains(&CiService::Classroom50) {
+    if services.contains(&CiService::Classroom50) && !base.hidden_tests.is_empty() {
         terminal::warn(&format!(
             "`{}` contains your hidden tests, and Classroom 50 publishes the files of an \
              autograder. To keep a test secret, run that test only with `grader class`",
@@ -172,6 +163,7 @@ fn format_changes(
     files: &[File],
     changes: &[FileChange],
     stale: &[(&str, Option<String>)],
+    has_new_patterns: bool,
 ) -> String {
     let (mut lines, mut copies) = (Vec::new(), 0);
     for (File { path, .. }, change) in files.iter().zip(changes) {
@@ -200,6 +192,9 @@ fn format_changes(
             format!("renamed  {path} to {backup}, because the course no longer has this file")
         }
     }));
+    if has_new_patterns {
+        lines.push("updated  .gitignore, so that git does not add the autograder".to_owned());
+    }
     if lines.is_empty() {
         lines.push("all files are up to date".to_owned());
     }

@@ -16,6 +16,7 @@
 //! | [`legacy`] | recognizes the files that version 1.1 or earlier generated |
 //! | [`course`] | generates a new lab, and copies a course's own labs and tests |
 //! | [`hidden`] | determines which of the course's tests students must not get |
+//! | [`ignore`] | keeps autograders out of git |
 //! | [`gradescope`] | builds the autograder archive for Gradescope |
 //! | [`cluster`] | generates the files that split one command across several machines |
 //! | [`template`] | renders a template |
@@ -32,6 +33,7 @@ pub mod draft;
 pub mod folder;
 pub mod gradescope;
 pub mod hidden;
+pub mod ignore;
 pub mod installer;
 mod legacy;
 pub mod link;
