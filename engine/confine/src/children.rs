@@ -12,9 +12,9 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
-use rustix::process::{Pid, Signal, WaitOptions, getpgid, kill_process, waitpid};
+use rustix::process::{Pid, Signal, WaitOptions, getpgid, getpgrp, kill_process, waitpid};
 
-use crate::process_tree::own_children;
+use crate::process_tree::{own_children, own_tree};
 
 /// Whether this process is a subreaper, which means that it adopts orphaned descendants.
 static IS_SUBREAPER: AtomicBool = AtomicBool::new(false);
@@ -143,6 +143,21 @@ pub fn end_orphans() {
             // Wait until the killed orphan has exited. Only then does this process adopt the
             // orphan's children.
             let _ = waitpid(Some(pid), WaitOptions::empty());
+        }
+    }
+}
+
+/// Kills all descendants that are in other process groups than this process, and lets no thread
+/// start another child. Call this right before this process exits or replaces its program.
+///
+/// A descendant in this process's own group is spared, because it may belong to the user. For
+/// example, a shell starts `tee` as such a child for `> >(tee log)`.
+pub fn end_all() {
+    // Do not wait for the lock, because the thread that holds it may be stuck.
+    std::mem::forget(SPAWN_LOCK.try_write());
+    for pid in own_tree() {
+        if getpgid(Some(pid)).is_ok_and(|group| group != getpgrp()) {
+            let _ = kill_process(pid, Signal::KILL);
         }
     }
 }

@@ -8,14 +8,15 @@ use std::fs::{self, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use rustix::fs::{Access, StatVfsMountFlags, access, statvfs};
-use rustix::process::{Gid, Uid};
+use rustix::process::{Gid, Uid, geteuid};
 use rustix::thread::{set_thread_groups, set_thread_res_gid, set_thread_res_uid};
 use tempfile::{Builder, TempDir};
 
-use crate::user_ids::UserId;
-use crate::walk;
+use crate::user_ids::{JOB_USER_IDS, UserId};
+use crate::{owner, walk};
 
 /// A program at a path that sandboxed jobs can access.
 #[derive(Debug)]
@@ -24,6 +25,8 @@ pub struct Placed {
     /// The temporary folder that contains the link or copy of the program, if any. The folder is
     /// removed on drop.
     _folder: Option<TempDir>,
+    /// A reference that tells its creator that the program is still in use.
+    _guard: Option<Arc<()>>,
     /// A locked file that prevents the removal of the program.
     _lock: Option<fs::File>,
 }
@@ -42,9 +45,16 @@ impl Placed {
         Self { _lock: lock, ..self }
     }
 
+    /// Keeps `guard` until this value is dropped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_guard(self, guard: Arc<()>) -> Self {
+        Self { _guard: Some(guard), ..self }
+    }
+
     /// Uses `program` at its current path, without a link or a copy.
     pub(crate) fn at_original_path(program: &Path) -> Self {
-        Self { path: program.to_owned(), _folder: None, _lock: None }
+        Self { path: program.to_owned(), _folder: None, _lock: None, _guard: None }
     }
 
     /// Makes `program` accessible to all users. If it is not accessible already, it is hard-linked
@@ -62,7 +72,7 @@ impl Placed {
             copy_program(program, &path)?;
             fs::set_permissions(&path, Permissions::from_mode(0o755))?;
         }
-        Ok(Self { path, _folder: Some(folder), _lock: None })
+        Ok(Self { path, _folder: Some(folder), _lock: None, _guard: None })
     }
 }
 
@@ -86,7 +96,7 @@ fn copy_program(program: &Path, path: &Path) -> io::Result<()> {
 /// # Errors
 /// Fails if the folder cannot be created or its permissions cannot be set.
 pub fn open_folder(prefix: &str, temp: &Path) -> io::Result<TempDir> {
-    let folder = Builder::new().prefix(prefix).tempdir_in(temp)?;
+    let folder = Builder::new().prefix(&owner::name_prefix(prefix)).tempdir_in(temp)?;
     fs::set_permissions(folder.path(), Permissions::from_mode(0o755))?;
     Ok(folder)
 }
@@ -155,8 +165,22 @@ fn has_mode_bits(metadata: &Metadata, bits: u32) -> bool {
 /// Returns the first system folder for temporary files that all users can access, and in which
 /// programs can be written and executed.
 pub(crate) fn find_public_temp() -> Option<PathBuf> {
-    let candidates = [std::env::temp_dir(), "/tmp".into(), "/var/tmp".into()];
-    candidates.into_iter().find(|folder| can_host_programs(folder) && is_accessible(folder))
+    temp_folders().into_iter().find(|folder| can_host_programs(folder) && is_accessible(folder))
+}
+
+/// Returns the folders in which the current user's jobs may have temporary files, in order of
+/// preference. Only root needs more than one folder, because its jobs have other user IDs.
+#[doc(hidden)]
+pub fn temp_folders() -> Vec<PathBuf> {
+    let public =
+        ["/tmp", "/var/tmp"].map(PathBuf::from).into_iter().filter(|_| geteuid().is_root());
+    [std::env::temp_dir()].into_iter().chain(public).collect()
+}
+
+/// Returns whether the user ID `user` is the current user, or the user of one of its jobs.
+#[doc(hidden)]
+pub fn is_own_user(user: u32) -> bool {
+    user == geteuid().as_raw() || (geteuid().is_root() && JOB_USER_IDS.contains(&user))
 }
 
 /// Returns whether the file system of `folder` is writable and allows programs to be executed.

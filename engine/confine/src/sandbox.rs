@@ -36,13 +36,27 @@ pub struct Unavailable(Vec<String>);
 #[derive(Clone, Debug)]
 pub struct Sandbox(Arc<Inner>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Inner {
     mode: Mode,
+    /// Whether a job that needs a network may use the machine's network, if the job cannot get a
+    /// private network.
+    may_share_network: bool,
     features: ProbeResult,
     /// The temporary folder for programs and job files. If jobs have separate user IDs, the folder
     /// is accessible to all users.
     temp: PathBuf,
+}
+
+impl Inner {
+    fn new(mode: Mode, features: ProbeResult) -> Self {
+        Self {
+            mode,
+            may_share_network: mode != Mode::Require,
+            features,
+            temp: std::env::temp_dir(),
+        }
+    }
 }
 
 impl Sandbox {
@@ -55,26 +69,49 @@ impl Sandbox {
         if mode == Mode::Off {
             return Ok(Self::off());
         }
-        let mut inner = Inner { mode, features: probe_features(), temp: std::env::temp_dir() };
+        let mut inner = Inner::new(mode, probe_features());
         if let Some(id @ Ok(())) = &mut inner.features.id {
             match place::find_public_temp() {
                 Some(folder) => inner.temp = folder,
                 None => *id = Err(NotInForce::NoOpenFolder),
             }
         }
-        let sandbox = Self(Arc::new(inner));
+        Self(Arc::new(inner)).require(|_| mode == Mode::Require)
+    }
+
+    /// Returns this sandbox for code that must neither read other people's files nor reach the
+    /// machine's network.
+    ///
+    /// # Errors
+    /// Fails if the machine cannot protect files or the network.
+    #[doc(hidden)]
+    pub fn requiring_files_and_network(&self) -> Result<Self, Unavailable> {
+        let inner = Inner { may_share_network: false, ..(*self.0).clone() };
+        Self(Arc::new(inner)).require(|kind| matches!(kind, Kind::Files | Kind::Network))
+    }
+
+    fn require(self, is_required: impl Fn(Kind) -> bool) -> Result<Self, Unavailable> {
+        let describe_if_missing = |Protection { kind, standing }| {
+            let for_builds = if kind == Kind::Files { self.protects_builds() } else { Ok(()) };
+            let reason = for_builds.and(standing).err().filter(|_| is_required(kind))?;
+            Some(format!("{kind}: {reason}"))
+        };
         let missing: Vec<_> =
-            sandbox.protections().into_iter().filter_map(Protection::describe_if_missing).collect();
-        match mode {
-            Mode::Require if !missing.is_empty() => Err(Unavailable(missing)),
-            _ => Ok(sandbox),
-        }
+            self.protections().into_iter().filter_map(describe_if_missing).collect();
+        if missing.is_empty() { Ok(self) } else { Err(Unavailable(missing)) }
+    }
+
+    /// Returns whether a job may use the machine's network if the job cannot have
+    /// [its own](Self::own_network).
+    #[doc(hidden)]
+    pub fn may_share_network(&self) -> bool {
+        self.0.may_share_network
     }
 
     /// Returns a sandbox with all protections disabled.
     pub fn off() -> Self {
         let features = ProbeResult::unavailable(NotInForce::SwitchedOff);
-        Self(Arc::new(Inner { mode: Mode::Off, features, temp: std::env::temp_dir() }))
+        Self(Arc::new(Inner::new(Mode::Off, features)))
     }
 
     /// Returns the mode with which this sandbox was created.
@@ -210,13 +247,6 @@ impl Sandbox {
     /// Returns whether programs are started through the launcher, which applies the sandbox.
     fn uses_launcher(&self) -> bool {
         self.0.mode != Mode::Off && launcher::is_ready()
-    }
-}
-
-impl Protection {
-    fn describe_if_missing(self) -> Option<String> {
-        let Self { kind, standing } = self;
-        standing.err().map(|reason| format!("{kind}: {reason}"))
     }
 }
 
@@ -390,14 +420,14 @@ mod tests {
     }
 
     #[test]
-    fn sandbox_does_not_claim_to_protect_builds_with_landlock_version_1() {
-        let protects_builds = |abi| {
-            let features = features_with_landlock(abi);
-            let inner = Inner { mode: Mode::Auto, features, temp: PathBuf::new() };
-            Sandbox(Arc::new(inner)).protects_builds()
+    fn required_protection_of_files_is_missing_with_landlock_version_1() {
+        let require_files = |abi| {
+            let inner = Inner::new(Mode::Require, features_with_landlock(abi));
+            Sandbox(Arc::new(inner)).require(|kind| kind == Kind::Files)
         };
-        assert_eq!(protects_builds(1), Err(NotInForce::OldLandlock));
-        assert_eq!(protects_builds(2), Ok(()));
+        let message = require_files(1).unwrap_err().to_string();
+        assert!(message.contains("files: builds") && message.contains("Linux 5.19"), "{message}");
+        assert!(require_files(2).is_ok());
     }
 
     #[test]

@@ -79,7 +79,7 @@ impl<'a> Budget<'a> {
         let lost = interval.saturating_sub(used);
         self.used_time += used;
         self.lost_time += lost;
-        cancel.track_run().add_lost_time(lost);
+        cancel.track_run(meter.leader()).add_lost_time(lost);
 
         let too_much = |limit, resource: &str| {
             let limit = format_bytes(limit);

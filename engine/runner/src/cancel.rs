@@ -4,13 +4,13 @@ use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::pipe::{PipeFlags, pipe_with};
-use rustix::process::Signal;
+use rustix::process::{Pid, Signal, kill_process_group};
 
 /// A token that immediately cancels all runs that use it or one of its clones. Cancellation is
 /// permanent.
@@ -26,9 +26,15 @@ struct Inner {
     /// Write end of the cancellation pipe. Closing it wakes all threads that poll `pipe_reader`.
     pipe_writer: Mutex<Option<OwnedFd>>,
     pipe_reader: OwnedFd,
-    /// Number of runs that are currently in progress.
-    active_runs: AtomicU32,
+    /// The process groups of the runs that are currently in progress.
+    active_runs: Mutex<Vec<Pid>>,
     lost_ns: AtomicU64,
+}
+
+impl Inner {
+    fn active_runs(&self) -> MutexGuard<'_, Vec<Pid>> {
+        self.active_runs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 impl CancelToken {
@@ -42,7 +48,7 @@ impl CancelToken {
             cancelled: AtomicBool::new(false),
             pipe_writer: Mutex::new(Some(pipe_writer)),
             pipe_reader,
-            active_runs: AtomicU32::new(0),
+            active_runs: Mutex::default(),
             lost_ns: AtomicU64::new(0),
         })))
     }
@@ -52,6 +58,11 @@ impl CancelToken {
         self.0.cancelled.store(true, Ordering::Release);
         let mut pipe_writer = self.0.pipe_writer.lock().unwrap_or_else(PoisonError::into_inner);
         drop(pipe_writer.take());
+        // Kill the runs from this thread. The thread that watches a run may be in the middle of a
+        // slow measurement, or may get no CPU as long as the runs are busy.
+        for group in self.0.active_runs().iter() {
+            let _ = kill_process_group(*group, Signal::KILL);
+        }
     }
 
     /// Returns whether this token has been cancelled.
@@ -89,10 +100,11 @@ impl CancelToken {
         self.0.lost_ns.fetch_max(lost.as_nanos() as u64, Ordering::Relaxed);
     }
 
-    /// Counts one run as active until the returned guard is dropped.
-    pub(crate) fn track_run(&self) -> TrackedRun<'_> {
-        self.0.active_runs.fetch_add(1, Ordering::Relaxed);
-        TrackedRun(&self.0)
+    /// Counts the run in the process `group` as active until the returned guard is dropped. Drop
+    /// the guard before reaping the group's leader, because the kernel may then reuse the ID.
+    pub(crate) fn track_run(&self, group: Pid) -> TrackedRun<'_> {
+        self.0.active_runs().push(group);
+        TrackedRun { token: &self.0, group }
     }
 
     /// Returns a file descriptor that becomes readable when the token is cancelled.
@@ -103,18 +115,39 @@ impl CancelToken {
 
 /// A guard that counts a run as active until the guard is dropped. The time that a run loses to the
 /// machine's load is divided by the number of active runs, and added to [`CancelToken::lost`].
-pub(crate) struct TrackedRun<'a>(&'a Inner);
+pub(crate) struct TrackedRun<'a> {
+    token: &'a Inner,
+    group: Pid,
+}
 
 impl TrackedRun<'_> {
     /// Records time in which the run was suspended or waiting for a CPU.
     pub(crate) fn add_lost_time(&self, lost: Duration) {
-        let part = lost / self.0.active_runs.load(Ordering::Relaxed);
-        self.0.lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
+        let part = lost / self.token.active_runs().len() as u32;
+        self.token.lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
     }
 }
 
 impl Drop for TrackedRun<'_> {
     fn drop(&mut self) {
-        self.0.active_runs.fetch_sub(1, Ordering::Relaxed);
+        self.token.active_runs().retain(|group| *group != self.group);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::CommandExt;
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn cancellation_kills_a_run_without_the_help_of_its_watcher() {
+        let cancel = CancelToken::new().unwrap();
+        let mut child = Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
+        let run = cancel.track_run(Pid::from_child(&child));
+        cancel.cancel();
+        drop(run);
+        assert_eq!(child.wait().unwrap().signal(), Some(Signal::KILL.as_raw()));
     }
 }

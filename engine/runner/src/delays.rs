@@ -38,7 +38,7 @@ impl<'a> Delays<'a> {
         Self {
             meter,
             load,
-            tracked_run: cancel.track_run(),
+            tracked_run: cancel.track_run(meter.leader()),
             start,
             last_measurement: start,
             cpu_wait: Duration::ZERO,

@@ -12,6 +12,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use confine::Job;
+use confine::owner::name_prefix;
 
 use crate::remove::remove_folder;
 
@@ -27,8 +28,10 @@ impl ScratchFolder {
     /// Creates a folder inside `temp`. The folder is owned by the user of `job`.
     pub(crate) fn new(temp: &Path, job: Option<&Job>) -> io::Result<Self> {
         let private = Permissions::from_mode(0o700);
-        let folder =
-            tempfile::Builder::new().prefix("run-").permissions(private).tempdir_in(temp)?;
+        let folder = tempfile::Builder::new()
+            .prefix(&name_prefix("run"))
+            .permissions(private)
+            .tempdir_in(temp)?;
         job.map_or(Ok(()), |job| job.give(folder.path()))?;
         Ok(Self(folder.keep()))
     }

@@ -8,6 +8,7 @@ use std::io::{self, Seek};
 use std::path::{Path, PathBuf};
 
 use confine::Job;
+use confine::owner::name_prefix;
 use tempfile::NamedTempFile;
 
 /// The temporary trace file of a run, and the path to which it is copied afterwards.
@@ -22,7 +23,7 @@ impl TraceFile {
     /// Creates a temporary trace file in `temp` that the user of `job` owns. `persist` later copies
     /// it to `destination`.
     pub(crate) fn new(destination: &Path, temp: &Path, job: &Job) -> io::Result<Self> {
-        let temp_file = tempfile::Builder::new().prefix("trace-").tempfile_in(temp)?;
+        let temp_file = tempfile::Builder::new().prefix(&name_prefix("trace")).tempfile_in(temp)?;
         job.give(temp_file.path())?;
         Ok(Self { temp_file, destination: destination.to_owned() })
     }

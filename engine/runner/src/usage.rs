@@ -8,7 +8,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytesize::ByteSize;
@@ -115,23 +115,46 @@ impl<'a> UsageMeter<'a> {
         if !self.allowance.is_multi_process() {
             return vec![self.leader];
         }
-        let mut cache = GROUP_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-        if cache.as_ref().is_none_or(|(scanned_at, _)| scanned_at.elapsed() > MAX_GROUP_CACHE_AGE) {
-            *cache = Some((Instant::now(), scan_process_groups()));
-        }
-        cache.as_ref().and_then(|(_, groups)| groups.get(&self.leader).cloned()).unwrap_or_default()
+        GROUP_CACHE.members(self.leader, scan_process_groups)
     }
 }
 
 /// Maps each process group ID to the IDs of the processes in that group.
 type ProcessGroups = HashMap<Pid, Vec<Pid>>;
 
-/// The most recent scan of the process groups, and the time of that scan. All runs share this
-/// cache, because a scan covers all runs, and many real-clock runs need the result at once.
-static GROUP_CACHE: Mutex<Option<(Instant, ProcessGroups)>> = Mutex::new(None);
+/// All runs share this cache, because a scan covers all runs, and many real-clock runs need the
+/// result at once.
+static GROUP_CACHE: LazyLock<GroupCache> = LazyLock::new(GroupCache::default);
 
 /// Maximum age of the cached process groups before they are scanned again.
 const MAX_GROUP_CACHE_AGE: Duration = Duration::from_millis(100);
+
+/// The result of the most recent scan of the process groups.
+#[derive(Default)]
+struct GroupCache {
+    groups: Mutex<ProcessGroups>,
+    /// The time at which the most recent scan ended. A thread holds this lock while it scans.
+    scan_end: Mutex<Option<Instant>>,
+}
+
+impl GroupCache {
+    /// Returns the processes in the group of `leader`. Calls `scan` if the cached groups are old.
+    ///
+    /// This function never waits for the scan of another thread. A scan is slow on a busy machine,
+    /// and a waiting thread could not enforce the limits of its run.
+    fn members(&self, leader: Pid, scan: impl FnOnce() -> ProcessGroups) -> Vec<Pid> {
+        let groups = || self.groups.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Ok(mut scan_end) = self.scan_end.try_lock()
+            && scan_end.is_none_or(|end| end.elapsed() > MAX_GROUP_CACHE_AGE)
+        {
+            let scanned = scan();
+            *groups() = scanned;
+            *scan_end = Some(Instant::now());
+        }
+        // A group is missing if its run started after the scan.
+        groups().get(&leader).cloned().unwrap_or_else(|| vec![leader])
+    }
+}
 
 fn scan_process_groups() -> ProcessGroups {
     // `grader` adopts orphans, so no process of a run can leave its tree. In other programs, a
@@ -250,6 +273,17 @@ mod tests {
         assert!(process_memory_bytes(pid) > 0);
         assert!(scan_process_groups().values().any(|group| group.contains(&pid)));
         child.wait().unwrap();
+    }
+
+    #[test]
+    fn process_groups_can_be_read_while_another_scan_is_in_progress() {
+        let (cache, [leader, child]) =
+            (GroupCache::default(), [7, 8].map(|id| Pid::from_raw(id).unwrap()));
+        let members = cache.members(leader, || {
+            assert_eq!(cache.members(leader, || panic!("a second scan")), [leader]);
+            [(leader, vec![leader, child])].into()
+        });
+        assert_eq!(members, [leader, child]);
     }
 
     #[test]

@@ -5,6 +5,7 @@
 
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
@@ -169,9 +170,13 @@ impl Watcher<'_> {
         // Kill the process group before reaping the child. After reaping, the kernel could reuse
         // the child's ID, which is also the group's ID.
         let _ = kill_process_group(self.child.pid(), Signal::KILL);
-        let status = self.child.wait()?;
         self.delays.estimate_if_unmeasured(stall::elapsed(self.last_check));
-        let is_shutdown = stop_reason == StopReason::Exited && self.cancel.explains(status);
+        let (lost_time, net_wall) = (self.delays.load.total(), self.delays.net_wall());
+        drop(self.delays);
+        let status = self.child.wait()?;
+        let was_killed = status.signal() == Some(Signal::KILL.as_raw());
+        let is_shutdown = stop_reason == StopReason::Exited
+            && (was_killed && self.cancel.is_cancelled() || self.cancel.explains(status));
         let (output, log) = self.output.finish();
         Ok(ProcessOutput {
             stop_reason: if is_shutdown { StopReason::Cancelled } else { stop_reason },
@@ -180,8 +185,8 @@ impl Watcher<'_> {
             log,
             was_suspended,
             cpu_time: self.cpu_time,
-            lost_time: self.delays.load.total(),
-            net_wall: self.delays.net_wall(),
+            lost_time,
+            net_wall,
         })
     }
 }
