@@ -9,14 +9,20 @@
 //! | `layout` | defines which folders belong to the cache |
 //! | `holds` | protects the entries that a running command uses |
 //! | `eviction` | measures the cache, and removes entries |
-//! | `programs` | stores a built program, and detects later damage |
+//! | `programs` | stores a folder of built files, and detects later damage |
+//! | `checksums` | records the checksum of a large file |
+//! | `go_entries` | finds damaged files in Go's build cache |
+//! | `repair` | checks the used files after a failure, and restarts the command if one is damaged |
 //! | `health` | detects that the cache is full or read-only |
 
+mod checksums;
 mod eviction;
+mod go_entries;
 mod health;
 mod holds;
 mod layout;
 mod programs;
+mod repair;
 #[cfg(test)]
 mod tests;
 
@@ -31,13 +37,19 @@ use confine::walk;
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, Stop};
+use crate::signals::wait_for_lock;
 pub use programs::keep;
 #[doc(hidden)]
 pub use {
+    checksums::{is_file_intact, record_checksum},
     health::{check_folder, storage_error},
     holds::{Hold, hold, hold_until_exit, lend_to_parent, temp_folder},
     layout::Cache,
-    programs::{is_intact, record_files},
+    programs::{is_intact, record_files, remove_if_damaged},
+    repair::{
+        check_restarts, enable_repair, restart_if_damaged, restart_if_programs_are_damaged,
+        time_before_restart, track_cargo_output, track_go_cache, track_library, track_program,
+    },
 };
 
 /// File name of the built program inside a cache folder.
@@ -130,7 +142,8 @@ fn enforce_limit(cache: &Cache, waits: bool) {
         return;
     }
     let Ok(mut file) = File::create(&path) else { return };
-    if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) && !(waits && file.lock().is_ok()) {
+    let wait = || waits && wait_for_lock(|| file.try_lock()).is_ok();
+    if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) && !wait() {
         return;
     }
     HAS_GROWN.store(false, Ordering::Relaxed);

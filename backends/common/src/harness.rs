@@ -13,7 +13,7 @@ use runner::Program;
 use tempfile::TempDir;
 
 use crate::exit::{Result, SETUP, Stop};
-use crate::machine;
+use crate::{cache, machine};
 
 /// Resource limits for each process of a build tool, for submissions in languages other than Rust.
 pub const TOOL_LIMITS: Limits = Limits {
@@ -168,9 +168,11 @@ pub fn adopt_orphans() {
     let _ = children::adopt_orphans();
 }
 
-/// Makes `program` available at a path from which sandboxed runs can execute it.
+/// Makes `program` available at a path from which sandboxed runs can execute it. A cached
+/// program is checked for damage whenever a run fails.
 pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
-    sandbox.place(program).map_err(|error| {
+    let guard = cache::track_program(program);
+    sandbox.place(program).map(|placed| placed.with_guard(guard)).map_err(|error| {
         let program = program.display();
         machine::fault(
             format_args!(

@@ -184,13 +184,15 @@ pub fn cannot_run_rust_tool(tool: &str, reason: impl Display) -> Stop {
 }
 
 /// Checks the machine's resource limits, available threads and temporary folder. First raises the
-/// soft resource limits as far as permitted.
+/// soft resource limits as far as permitted, and removes the temporary files of killed commands.
 ///
 /// # Errors
 /// Returns an error that describes the missing resource and how to provide it.
 pub fn check() -> Result<()> {
+    crate::cache::check_restarts()?;
     REQUIRED_LIMITS.iter().try_for_each(RequiredLimit::check)?;
     check_threads(MIN_THREADS)?;
+    runner::leftovers::remove_abandoned();
     check_folder(&std::env::temp_dir())
 }
 

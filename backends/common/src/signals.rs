@@ -1,17 +1,73 @@
-//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal starts a clean shutdown, and a second
-//! signal exits immediately.
+//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal starts a clean shutdown. The process exits
+//! without finishing the shutdown if that takes too long, or if the user presses Ctrl-C again.
 
+use std::fs::TryLockError;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::time::Duration;
+use std::{io, thread};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 use runner::CancelToken;
 use signal_hook::consts::{SIGALRM, SIGHUP, SIGINT, SIGTERM};
+use signal_hook::flag::register_conditional_shutdown;
 use signal_hook::iterator::Signals;
 
 use crate::exit::{self, Result, Stop};
 use crate::machine;
 use crate::terminal;
+
+const TERMINATION_SIGNALS: [i32; 3] = [SIGINT, SIGTERM, SIGHUP];
+
+/// Maximum duration of a clean shutdown. `docker stop` sends SIGKILL after 10 s.
+const MAX_SHUTDOWN_TIME: Duration = Duration::from_secs(8);
+
+/// Interval between two attempts to get a file lock that another process holds.
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Whether a signal or a deadline has told this process to stop.
+static IS_STOPPING: AtomicBool = AtomicBool::new(false);
+
+/// Whether no [`Interrupt`] listens for signals yet.
+static HAS_NO_LISTENER: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
+
+/// Makes a termination signal end the first process of a container, until an [`Interrupt`] listens
+/// for the signals. The kernel does this for every other process, but not for the process ID 1.
+pub fn enable_for_init_process() {
+    for signal in TERMINATION_SIGNALS.into_iter().filter(|_| std::process::id() == 1) {
+        let code = i32::from(exit::interrupted(signal));
+        let _ = register_conditional_shutdown(signal, code, HAS_NO_LISTENER.clone());
+    }
+}
+
+/// Returns whether a signal or a deadline has told this process to stop.
+pub(crate) fn is_stopping() -> bool {
+    IS_STOPPING.load(Ordering::Acquire)
+}
+
+/// Calls `try_lock` until it gets its file lock. Unlike a blocking lock, this function gives up if
+/// the process is told to stop.
+pub fn wait_for_lock(mut try_lock: impl FnMut() -> Result<(), TryLockError>) -> io::Result<()> {
+    loop {
+        match try_lock() {
+            Err(TryLockError::WouldBlock) if !is_stopping() => thread::sleep(LOCK_POLL_INTERVAL),
+            result => return Ok(result?),
+        }
+    }
+}
+
+/// Kills the runs and the builds, removes their temporary folders, and restores the terminal. Call
+/// this if the process ends while other threads are still working.
+pub fn abandon_work() {
+    confine::children::end_all();
+    terminal::keys::give_back();
+    runner::leftovers::remove_own();
+}
+
+fn exit_immediately(signal: i32) -> ! {
+    abandon_work();
+    std::process::exit(i32::from(exit::interrupted(signal)));
+}
 
 /// Tracks whether this process has received a termination signal, and which signal it was.
 #[derive(Clone, Debug)]
@@ -37,7 +93,8 @@ impl Interrupt {
     pub fn listen() -> Result<Self> {
         let to_machine_error =
             |error| machine::fault("cannot set up the handler for Ctrl-C and other signals", error);
-        let signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(to_machine_error)?;
+        let signals = Signals::new(TERMINATION_SIGNALS).map_err(to_machine_error)?;
+        HAS_NO_LISTENER.store(false, Ordering::SeqCst);
         let (sender, receiver) = bounded(0);
         let cancel = CancelToken::new().map_err(to_machine_error)?;
         let post_run_cancel = CancelToken::new().map_err(to_machine_error)?;
@@ -45,7 +102,7 @@ impl Interrupt {
         let sender = Arc::new(Mutex::new(Some(sender)));
         let interrupt = Self { signal, ignores_ctrl_c, cancel, post_run_cancel, receiver, sender };
         let listener_state = interrupt.clone();
-        let listener = std::thread::Builder::new();
+        let listener = thread::Builder::new();
         listener.spawn(move || listener_state.handle_signals(signals)).map_err(to_machine_error)?;
         Ok(interrupt)
     }
@@ -56,12 +113,19 @@ impl Interrupt {
             if signal == SIGINT && self.ignores_ctrl_c.load(Ordering::Acquire) {
                 continue;
             }
-            if is_stopping {
-                terminal::keys::give_back();
-                std::process::exit(i32::from(exit::interrupted(signal)));
+            if !is_stopping {
+                is_stopping = true;
+                self.stop_work(signal);
+                // Some work cannot be interrupted, such as a write to a pipe that nobody reads.
+                let _ = thread::Builder::new().spawn(move || {
+                    thread::sleep(MAX_SHUTDOWN_TIME);
+                    exit_immediately(signal)
+                });
+            } else if signal == SIGINT {
+                // Other signals do not cut the shutdown short, because they often arrive twice. For
+                // example, `timeout` signals its command and then the whole process group.
+                exit_immediately(signal);
             }
-            is_stopping = true;
-            self.stop_work(signal);
         }
     }
 
@@ -69,6 +133,7 @@ impl Interrupt {
         // Store the signal number before waking other threads, because they read it when they wake
         // up. The first reason for stopping is kept.
         let _ = self.signal.compare_exchange(0, signal, Ordering::AcqRel, Ordering::Acquire);
+        IS_STOPPING.store(true, Ordering::Release);
         drop(self.sender.lock().unwrap_or_else(PoisonError::into_inner).take());
         self.cancel.cancel();
         self.post_run_cancel.cancel();

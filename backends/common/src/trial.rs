@@ -38,7 +38,8 @@ fn may_be_machine_fault(stop: &Stop) -> bool {
 /// and the file's text.
 pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
     let write = || -> io::Result<_> {
-        let folder = tempfile::Builder::new().prefix("sample-").tempdir()?;
+        let folder =
+            tempfile::Builder::new().prefix(&confine::owner::name_prefix("sample")).tempdir()?;
         crate::files::write_all(folder.path(), files)?;
         Ok(folder)
     };
@@ -64,6 +65,7 @@ pub fn attempt(
         .then(|| Activity::new(format!("checking this machine with a known-good {sample_name}")));
     machine::check()?;
     trial().map_err(|stop| {
+        crate::cache::restart_if_damaged();
         let prefix = format!("even a known-good {sample_name} fails on this machine");
         let fault = match advice {
             _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{prefix}: {}", stop.message)),

@@ -55,6 +55,16 @@ pub fn unpack(root: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Like [`unpack`], but reads every file. This also finds damage that has changed no metadata.
+/// Errors are ignored, because the build that needs the files reports them.
+pub(crate) fn restore(root: &Path) {
+    let _ = std::fs::remove_file(root.join(MEMO_FILE));
+    let _ = unpack(root);
+}
+
+/// Name of the file that records that the unpacked files were compared with the archive.
+const MEMO_FILE: &str = ".verified.json";
+
 /// Returns `true` if `root` contains all files of the embedded archive, unchanged.
 pub fn matches_folder(root: &Path) -> bool {
     differing_files(root).is_ok_and(|files| files.is_empty())
@@ -63,7 +73,7 @@ pub fn matches_folder(root: &Path) -> bool {
 /// Returns the path and the correct contents of each embedded file that is missing or different in
 /// `root`. If no file differs, later calls skip the comparison until a file changes.
 fn differing_files(root: &Path) -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
-    let memo_file = root.join(".verified.json");
+    let memo_file = root.join(MEMO_FILE);
     let memo = Memo::new(memo_file.clone());
     if memo.load() == Some(folder_name()) {
         return Ok(Vec::new());

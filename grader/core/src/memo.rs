@@ -34,9 +34,12 @@ impl Memo {
         Self { file, start: SystemTime::now() }
     }
 
-    /// Returns the stored result, or `None` if there is no result or a file has changed.
+    /// Returns the stored result, or `None` if there is no undamaged result or a file has changed.
     pub(crate) fn load<T: DeserializeOwned>(&self) -> Option<T> {
-        let entry: Entry<T> = serde_json::from_slice(&fs::read(&self.file).ok()?).ok()?;
+        let text = fs::read_to_string(&self.file).ok()?;
+        let (json, checksum) = text.rsplit_once('\n')?;
+        let json = Some(json).filter(|json| checksum.parse() == Ok(xxh3_64(json.as_bytes())))?;
+        let entry: Entry<T> = serde_json::from_str(json).ok()?;
         (self.hash_metadata(&entry.inputs, &entry.outputs) == entry.metadata_hash)
             .then_some(entry.result)
     }
@@ -52,7 +55,8 @@ impl Memo {
         let metadata_hash = self.hash_metadata(&inputs, &outputs);
         let modified = |file: &PathBuf| file.metadata().ok()?.modified().ok();
         if inputs.iter().filter_map(modified).all(|time| time < self.start) {
-            let entry = serde_json::to_vec(&Entry { result, inputs, outputs, metadata_hash });
+            let entry = serde_json::to_string(&Entry { result, inputs, outputs, metadata_hash });
+            let entry = entry.map(|json| format!("{json}\n{}", xxh3_64(json.as_bytes())));
             let _ = fs::create_dir_all(self.file.parent().unwrap_or(&self.file))
                 .and_then(|()| files::write_if_changed(&self.file, entry?));
         }
@@ -111,6 +115,14 @@ mod tests {
             folder.write(changed_file, "changed");
             assert_eq!(memo.load::<u8>(), None, "{changed_file}");
         }
+    }
+
+    #[test]
+    fn cached_result_with_a_changed_digit_is_not_loaded() {
+        let folder = Folder::default();
+        let memo = store_memo(&folder, in_an_hour());
+        testkit::replace_in_file(&memo.file, r#""result":7"#, r#""result":8"#);
+        assert_eq!(memo.load::<u8>(), None);
     }
 
     #[test]

@@ -249,7 +249,7 @@ fn autograder_fails_without_a_score_when_settings_are_invalid() {
 
 /// Makes Landlock appear unsupported to this thread and to all threads and processes that it
 /// starts.
-fn hide_landlock() {
+pub(crate) fn hide_landlock() {
     const LANDLOCK_CREATE_RULESET: i64 = 444;
     deny_syscall(LANDLOCK_CREATE_RULESET, Errno::NOSYS);
 }

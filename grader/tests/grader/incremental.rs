@@ -105,7 +105,7 @@ fn build_ignores_a_locked_or_damaged_incremental_cache() {
     assert_eq!(built_name(&dir), "third");
     assert!(!has_reused_objects(&dir));
 
-    // If the length and the time of a damaged file are unchanged, only the linker notices.
+    // The length and the time of a damaged file may be unchanged.
     for file in objects() {
         let metadata = file.metadata().expect("a file");
         let file = fs::File::create(file).expect("emptied");
@@ -114,7 +114,7 @@ fn build_ignores_a_locked_or_damaged_incremental_cache() {
     }
     set_name_body(&dir, "\"fourth\"");
     assert_eq!(built_name(&dir), "fourth");
-    assert_eq!(find_build_files(&dir, "/incremental"), [] as [PathBuf; 0]);
+    assert!(!has_reused_objects(&dir));
 }
 
 #[test]

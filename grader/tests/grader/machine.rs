@@ -232,17 +232,6 @@ fn submission_builds_when_cargo_omits_metadata_from_rlib_files() {
 }
 
 #[test]
-fn run_rebuilds_a_damaged_executable_in_the_cache() {
-    let dir = dir_with_submissions("good");
-    let program = &built_files(&dir, "submission")[0];
-    fs::write(program, "truncated").expect("written");
-    grader(&dir, "run --reference --isolation full").assert().success();
-    fs::remove_file(program).expect("removed");
-    grader(&dir, "run --reference --isolation full").assert().success();
-    assert!(program.is_file());
-}
-
-#[test]
 fn unreadable_toolkit_library_is_not_blamed_on_the_submission() {
     let dir = dir_with_submissions("good");
     for file in built_files(&dir, "libcontracts-*") {
@@ -250,6 +239,10 @@ fn unreadable_toolkit_library_is_not_blamed_on_the_submission() {
         let time = file.metadata().and_then(|metadata| metadata.modified()).expect("a time");
         fs::write(&file, "a future format").expect("written");
         fs::File::open(&file).and_then(|file| file.set_modified(time)).expect("set");
+    }
+    // Without its checksum, the library counts as cargo's output instead of as damage.
+    for file in built_files(&dir, ".libcontracts-*") {
+        fs::remove_file(file).expect("removed");
     }
     let stderr = run_for_stderr(grader(&dir, "run -S mine"), 97);
     assert!(stderr.contains("If your Rust is newer than `grader`, update `grader`"), "{stderr}");
@@ -497,4 +490,18 @@ fn doctor_explains_how_to_install_missing_tools() {
     assert!(line(" compiler ").contains("https://rustup.rs"), "{stdout}");
     assert!(line(" linker ").contains("apt-get install gcc"), "{stdout}");
     assert!(line(" machine ").starts_with("ok"), "{stdout}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn class_needs_an_explicit_sandbox_mode_if_files_are_not_protected() {
+    let dir = dir_with_submissions("good");
+    crate::gradescope::hide_landlock();
+    let stderr = run_for_stderr(grader(&dir, "class class"), 123);
+    assert!(stderr.contains("files: ") && stderr.contains("pass `--sandbox auto`"), "{stderr}");
+    assert!(!dir.path("class-grades/summary.csv").exists());
+    grader(&dir, "class class --no-run").assert().success();
+    grader(&dir, "run -S mine").assert().success();
+    grader(&dir, "class class --sandbox auto").assert().success();
+    assert!(read_summary(&dir).contains("\nann,,graded,4,4,"), "{}", read_summary(&dir));
 }

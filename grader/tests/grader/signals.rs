@@ -209,3 +209,66 @@ fn partial_reports_survive_sigkill() {
     assert!(xml.contains("\"incomplete result\"") && xml.ends_with("</testsuites>\n"), "{xml}");
     assert!(fs::read_to_string(dir.path("page.html")).expect("a page").contains("not run"));
 }
+
+#[test]
+fn repeated_sigterm_does_not_cut_the_shutdown_short() {
+    assert_clean_exit(143, |_, grader| {
+        // The kernel would merge two equal signals that are pending at the same time.
+        kill_process(grader, Signal::TERM).expect("sent");
+        while !fs::read_to_string(format!("/proc/{grader}/status"))
+            .is_ok_and(|status| status.contains("ShdPnd:\t0000000000000000"))
+        {
+            std::thread::yield_now();
+        }
+        kill_process(grader, Signal::TERM).expect("sent");
+    });
+}
+
+#[test]
+fn watch_stops_its_running_round_on_sigterm() {
+    let dir = TestDir::new();
+    let mut watch = spawn_grader(&dir, &["watch", "steady,stuck", "--count", "1000000000"]);
+    wait_for_finished_runs(&dir);
+    kill_process(Pid::from_child(&watch), Signal::TERM).expect("sent");
+    assert_eq!(watch.wait().expect("ended").code(), Some(143));
+    assert_no_process_left(&dir);
+    assert_eq!(read_json(&dir.path("report.json"))["interrupted"], true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn run_exits_on_sigterm_although_nobody_reads_its_output() {
+    let dir = TestDir::new();
+    let (_reader, writer) = std::io::pipe().expect("a pipe");
+    rustix::io::ioctl_fionbio(&writer, true).expect("set");
+    while rustix::io::write(&writer, b"x").is_ok() {}
+    rustix::io::ioctl_fionbio(&writer, false).expect("set");
+    let mut command = dir.process_with_harness(grader_path());
+    command.args(["run", "steady,stuck", "--count", "1000000000", "--jobs", "2", "--quiet"]);
+    let mut grader = command.stdout(writer).spawn().expect("started");
+    wait_for_finished_runs(&dir);
+    kill_process(Pid::from_child(&grader), Signal::TERM).expect("sent");
+    assert_eq!(grader.wait().expect("ended").code(), Some(143));
+}
+
+#[test]
+fn later_command_removes_the_temporary_folders_of_a_killed_session() {
+    let dir = TestDir::new();
+    let temp = dir.path("temp");
+    fs::create_dir(&temp).expect("a folder");
+    let list = || dir.grader("list").env("TMPDIR", &temp).assert().success();
+    let mut command = dir.process_with_harness(grader_path());
+    command.args(["run", "stuck", "--clock", "real"]).env("TMPDIR", &temp);
+    let mut grader = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("started");
+    dir.wait_for_runs(1);
+    list();
+    let folders_in_use = files(&temp);
+    kill_process(Pid::from_child(&grader), Signal::KILL).expect("sent");
+    grader.wait().expect("ended");
+    for pid in live_runs(&dir) {
+        let _ = rustix::process::kill_process_group(pid, Signal::KILL);
+    }
+    assert_eq!(folders_in_use.len(), 2, "{folders_in_use:?}");
+    list();
+    assert_eq!(files(&temp), [] as [String; 0]);
+}

@@ -18,6 +18,10 @@ use confine::walk;
 use tempfile::TempDir;
 
 use super::ROOT_NAME;
+use super::checksums::record_path;
+use super::programs::executables;
+use super::repair::{restart_if_programs_are_damaged, track_program};
+use crate::signals::wait_for_lock;
 
 /// Name of the cache's subfolder for lock files.
 const LOCKS_FOLDER: &str = "locks";
@@ -70,7 +74,8 @@ pub fn hold(entry: &Path) -> Hold {
     super::note_use();
     let path = lock_path(entry);
     let lock = loop {
-        let lock = open_lock(&path).and_then(|lock| lock.lock_shared().map(|()| lock)).ok();
+        let lock = open_lock(&path).ok();
+        let lock = lock.filter(|lock| wait_for_lock(|| lock.try_lock_shared()).is_ok());
         // Try again if another process removed the entry and its lock file while we waited.
         if lock.as_ref().is_none_or(|lock| is_current(lock, &path)) {
             break lock;
@@ -105,6 +110,14 @@ pub fn temp_folder(parent: &Path, prefix: &str) -> io::Result<TempDir> {
 /// `cargo test` in the starter code, because the tests run the cached programs after `grader` has
 /// exited.
 pub fn lend_to_parent(root: &Path) {
+    // The parent cannot check the programs after a failure, so check them now.
+    let entries: Vec<PathBuf> = process_holds().keys().cloned().collect();
+    let programs = entries.iter().flat_map(|entry| executables(entry));
+    let _guards: Vec<_> = programs
+        .filter(|file| record_path(file).exists())
+        .map(|file| track_program(&file))
+        .collect();
+    restart_if_programs_are_damaged();
     let parent = std::os::unix::process::parent_id().to_string();
     let Some(name) = lease_name(&parent) else { return };
     let folder = root.join(LEASES_FOLDER);

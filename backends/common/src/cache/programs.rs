@@ -1,24 +1,36 @@
-//! Stores a built program in the cache, and detects later damage to the program's files. A damaged
-//! program would crash, and the crash would be blamed on the submission.
+//! Stores a folder of built files in the cache, and detects later damage to the files.
 //!
-//! Unlike `grader_core::memo`, this check accepts a folder that was moved or copied. A false alarm
-//! would cost a whole build here, instead of one comparison.
+//! A listing in the folder contains the checksum of each file. Executables at the top of the folder
+//! are the exception, because reading them would slow down every command. The module `repair`
+//! checks an executable after a failure.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::fs;
+use std::io;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
 
-use confine::files::Links;
-use confine::walk::{Entry, Walk};
+use confine::files::{self, Links};
+use confine::walk::{self, Entry, Walk};
 use tempfile::TempDir;
 
-/// Name of the file that lists the other files in a program's folder, as they were after the build.
+use super::checksums::{checksum, record_checksum, replace_file};
+use super::repair::restart_if_damaged;
+
+/// Name of the file that lists the other files in a folder, as they were after the build.
 const LISTING_FILE: &str = ".files";
+
+/// Maximum size of a listing, in bytes.
+const MAX_LISTING_BYTES: u64 = 64 << 20;
+
+/// The end of a complete listing.
+const END_MARKER: &str = "\0end";
 
 /// Moves the temporary folder `staging` into the cache as `folder`, and replaces a damaged folder.
 /// If another process has already put the program there, deletes `staging` instead.
 pub fn keep(staging: TempDir, folder: &Path) -> io::Result<()> {
+    // A program that was linked to a damaged library would have a valid checksum.
+    restart_if_damaged();
+    executables(staging.path()).try_for_each(|file| record_checksum(&file))?;
     record_files(staging.path())?;
     if folder.exists() && !is_intact(folder) {
         // If the removal fails, the rename reports the error.
@@ -33,53 +45,89 @@ pub fn keep(staging: TempDir, folder: &Path) -> io::Result<()> {
 
 /// Records the current state of all files below `folder`, for [`is_intact`].
 pub fn record_files(folder: &Path) -> io::Result<()> {
-    let file = folder.join(LISTING_FILE);
-    // Do not follow a symlink, because a sandboxed compiler could write to this folder.
-    let _ = fs::remove_file(&file);
-    File::create_new(file)?.write_all(list_files(folder).join("\0").as_bytes())
+    let describe =
+        |file: &PathBuf| Some(format!("\0{} {}", fingerprint(folder, file)?, file.to_str()?));
+    let listing: String = regular_files(folder).iter().filter_map(describe).collect();
+    replace_file(&folder.join(LISTING_FILE), &(listing + END_MARKER))
 }
 
 /// Returns whether the files below `folder` have been recorded, and have not changed since then.
+/// Files that were added later are ignored.
 pub fn is_intact(folder: &Path) -> bool {
-    let Ok(listing) = fs::read_to_string(folder.join(LISTING_FILE)) else { return false };
-    let recorded: Vec<&str> = listing.split_terminator('\0').collect();
-    let current = list_files(folder);
-    // Container images and CI caches may cut a time to whole seconds, which is not damage.
-    // Each entry ends with its time, so the cut entry without its trailing zeros is a prefix.
-    let is_same = |(old, new): (&&str, &String)| old.starts_with(new.trim_end_matches('0'));
-    recorded.len() == current.len() && recorded.iter().zip(&current).all(is_same)
+    let is_unchanged = |entry: &str| {
+        entry.split_once(' ').is_some_and(|(recorded, file)| {
+            fingerprint(folder, file.as_ref()).is_some_and(|current| current == recorded)
+        })
+    };
+    let listing = files::text(&folder.join(LISTING_FILE), MAX_LISTING_BYTES, Links::Refused);
+    let entries = listing.as_deref().ok().and_then(|listing| listing.strip_suffix(END_MARKER));
+    entries.is_some_and(|entries| entries.split('\0').skip(1).all(is_unchanged))
 }
 
-/// Returns the path, the length and the modification time of each file below `folder`.
-fn list_files(folder: &Path) -> Vec<String> {
-    let describe = |entry: Entry| {
-        let metadata = entry.path.metadata().ok().filter(fs::Metadata::is_file)?;
-        let time = format!("{}.{:09}", metadata.mtime(), metadata.mtime_nsec());
-        Some(format!("{} {} {time}", entry.relative.display(), metadata.len()))
-    };
-    let entries = Walk::new(folder, Links::Refused).flatten();
-    let mut files: Vec<String> =
-        entries.filter(|entry| entry.name() != LISTING_FILE).filter_map(describe).collect();
-    files.sort();
-    files
+/// Removes `folder` if its files have changed since [`record_files`]. A folder without a record is
+/// kept, because another process may be filling it.
+pub fn remove_if_damaged(folder: &Path) {
+    if folder.join(LISTING_FILE).exists() && !is_intact(folder) {
+        let _ = fs::remove_dir_all(folder);
+    }
+}
+
+/// Returns the relative paths of the files below `folder`, without the listing.
+fn regular_files(folder: &Path) -> Vec<PathBuf> {
+    let is_listed =
+        |entry: &Entry| entry.kind.is_file() && entry.relative != Path::new(LISTING_FILE);
+    Walk::new(folder, Links::Refused)
+        .flatten()
+        .filter(is_listed)
+        .map(|entry| entry.relative)
+        .collect()
+}
+
+/// Returns the text that represents the contents of `file` in the listing of `folder`.
+fn fingerprint(folder: &Path, file: &Path) -> Option<String> {
+    let path = folder.join(file);
+    if is_top_level_executable(folder, file) {
+        Some(format!("length:{}", path.metadata().ok()?.len()))
+    } else {
+        Some(format!("{:016x}", checksum(&path).ok()?))
+    }
+}
+
+/// Returns the paths of the executables at the top of `folder`.
+pub(super) fn executables(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    let files = walk::entries(folder).filter(|entry| entry.kind.is_file());
+    files.filter(|file| is_top_level_executable(folder, file.name().as_ref())).map(|file| file.path)
+}
+
+fn is_top_level_executable(folder: &Path, file: &Path) -> bool {
+    let is_executable = |metadata: fs::Metadata| metadata.permissions().mode() & 0o100 != 0;
+    file.iter().count() == 1
+        && file.extension().is_none()
+        && folder.join(file).metadata().is_ok_and(is_executable)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, SystemTime};
-
     use super::*;
 
     #[test]
-    fn cache_integrity_check_detects_a_file_modified_in_the_same_second() {
-        let folder = tempfile::tempdir().expect("a folder");
-        fs::create_dir(folder.path().join("objects")).expect("a folder");
-        let file = File::create(folder.path().join("objects/a.o")).expect("a file");
-        let set_time = |ms| file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_millis(ms));
-        set_time(10_250).and_then(|()| record_files(folder.path())).expect("recorded");
-        for (ms, expected) in [(10_250, true), (10_000, true), (10_300, false), (1_000, false)] {
-            set_time(ms).expect("set");
-            assert_eq!(is_intact(folder.path()), expected, "{ms}");
+    fn folder_is_not_intact_after_a_file_or_its_listing_is_changed_or_removed() {
+        let damages: [fn(&Path) -> io::Result<()>; 3] = [
+            |file| fs::write(file, vec![0; fs::read(file)?.len()]),
+            |file| fs::write(file, ""),
+            |file| fs::remove_file(file),
+        ];
+        for (index, damage) in damages.iter().enumerate() {
+            for file in ["objects/a b.o", LISTING_FILE] {
+                let folder = tempfile::tempdir().expect("a folder");
+                crate::files::write_all(folder.path(), &[("objects/a b.o", "code")])
+                    .expect("written");
+                record_files(folder.path()).expect("recorded");
+                fs::write(folder.path().join("added"), "").expect("written");
+                assert!(is_intact(folder.path()));
+                damage(&folder.path().join(file)).expect("damaged");
+                assert!(!is_intact(folder.path()), "damage {index} of {file}");
+            }
         }
     }
 }

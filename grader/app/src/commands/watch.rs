@@ -14,9 +14,11 @@ use std::{env, fs};
 use confine::files::Links;
 use confine::walk::{self, Walk};
 use jiff::Zoned;
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cli::{self, RunArgs};
 use crate::exit::{self, BUILD_FAILED, FLAKY, NO_TESTS, Result, TESTS_FAILED, USAGE};
+use crate::history::WATCH_VARIABLE;
 use crate::machine;
 use crate::plan::BaseConfig;
 use crate::signals::Interrupt;
@@ -25,6 +27,9 @@ use crate::terminal;
 /// Interval at which the submission's files are polled for changes. File system notifications would
 /// save nothing for so few files, and they do not work on network folders.
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
+
+/// Interval at which a round is polled for its exit status.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Maximum number of files that are polled for changes.
 const MAX_WATCHED_FILES: usize = 20_000;
@@ -54,13 +59,13 @@ pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> 
         if is_failing {
             let mut rerun_words = words.clone();
             rerun_words.push("--rerun-failed".into());
-            let status = spawn_grader(&rerun_words)?;
+            let status = spawn_grader(&rerun_words, &interrupt)?;
             // Count a build error as a test failure, so that the full run below does not repeat the
             // failed build.
             is_failing = has_failures(status) || status.code() == Some(i32::from(BUILD_FAILED));
         }
         if !is_failing && interrupt.signal().is_none() {
-            let status = spawn_grader(&words)?;
+            let status = spawn_grader(&words, &interrupt)?;
             // Exit if the first run rejects the command line, because no change to the submission
             // can fix that.
             if let Some(code) = status.code().filter(|_| is_first)
@@ -123,11 +128,23 @@ fn replace_watch_with_run(words: Vec<OsString>) -> Vec<OsString> {
     candidates.into_iter().find(is_run).expect("the line was read with `watch` in it")
 }
 
-fn spawn_grader(words: &[OsString]) -> Result<ExitStatus> {
-    let program = env::current_exe().unwrap_or_else(|_| words[0].clone().into());
+/// Runs one round, and returns its exit status. Stops the round if a signal arrives.
+fn spawn_grader(words: &[OsString], interrupt: &Interrupt) -> Result<ExitStatus> {
+    let to_error = |error| machine::fault("cannot start `grader run` to run the tests", error);
+    let mut command = Command::new(env::current_exe().unwrap_or_else(|_| words[0].clone().into()));
     // Pass on the program name that the user typed, because the printed replay commands use it.
-    let status = Command::new(program).arg0(&words[0]).args(&words[1..]).status();
-    status.map_err(|error| machine::fault("cannot start `grader run` to run the tests", error))
+    command.arg0(&words[0]).args(&words[1..]).env(WATCH_VARIABLE, "1");
+    let mut round = command.spawn().map_err(to_error)?;
+    while interrupt.signal().is_none() {
+        if let Some(status) = round.try_wait().map_err(to_error)? {
+            return Ok(status);
+        }
+        let _ = interrupt.receiver().recv_timeout(EXIT_POLL_INTERVAL);
+    }
+    // The signal may have reached only this process. Always send SIGTERM, because a second Ctrl-C
+    // would end the round before it has written its reports.
+    let _ = kill_process(Pid::from_child(&round), Signal::TERM);
+    round.wait().map_err(to_error)
 }
 
 fn has_failures(status: ExitStatus) -> bool {

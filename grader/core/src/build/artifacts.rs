@@ -163,15 +163,26 @@ impl<'a> Artifacts<'a> {
             let start = Instant::now();
             let compiler = self.compiler()?.clone();
             let crates = match self.packaged_crates() {
-                Some(outputs) => BuiltCrates {
-                    outputs: outputs.clone(),
-                    lock: LockFile::read(&self.toolkit.root().join("Cargo.lock"))?,
-                    extra_packages: Vec::new(),
-                },
+                Some(outputs) => {
+                    for file in outputs.library_and_metadata_files() {
+                        cache::track_library(&file);
+                    }
+                    BuiltCrates {
+                        outputs: outputs.clone(),
+                        lock: LockFile::read(&self.toolkit.root().join("Cargo.lock"))?,
+                        extra_packages: Vec::new(),
+                    }
+                }
                 None => cargo_build::run(self, scope)?,
             };
-            let mut prebuilt =
-                Prebuilt::new(crates, scope, compiler, self.toolkit, &self.settings.labs)?;
+            let mut prebuilt = Prebuilt::new(
+                crates,
+                scope,
+                compiler,
+                self.toolkit,
+                &self.settings.labs,
+                self.interrupt,
+            )?;
             prebuilt.build_time = start.elapsed();
             Ok(prebuilt)
         };

@@ -69,6 +69,14 @@ impl<'a> BuildContext<'a> {
 
     /// Builds `source` for the runs that `needs` describes, and lists its tests.
     pub fn build(self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
+        let result = self.build_with_backend(source, needs);
+        if result.as_ref().ok().is_none_or(|harness| !harness.unbuilt.is_empty()) {
+            backend::cache::restart_if_damaged();
+        }
+        result
+    }
+
+    fn build_with_backend(self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
         let Self { base, interrupt, shared_builder } = self;
         match source {
             Source::Package(package)

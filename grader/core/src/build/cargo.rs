@@ -9,16 +9,16 @@ use protocol::harmless;
 use reports::units::plural;
 use serde::{Deserialize, Serialize};
 
-use super::cache::OTHER_BUILDS;
+use super::cache::{self, OTHER_BUILDS};
 use super::cargo_memo::CargoMemo;
 use super::diagnosis::{Diagnosis, Diagnostic};
 use super::libraries::with_metadata;
 use crate::exit::{Result, SETUP, Stop};
-use crate::machine;
 use crate::plan::toolkit::Toolkit;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity};
+use crate::{embedded, machine};
 
 /// The cargo profile that `grader` was built with: `dev` or `release`. `grader` builds the toolkit
 /// with the same profile, so that cargo reuses the crates that both have in common.
@@ -103,6 +103,23 @@ impl BuildOutputs {
     /// Returns the paths of all library files and of their metadata files.
     pub(super) fn library_and_metadata_files(&self) -> Vec<PathBuf> {
         self.libraries.iter().flat_map(|library| with_metadata(&library.file)).collect()
+    }
+
+    /// Notes that this command depends on all built files, so that a failure leads to their check.
+    fn track_files(&self) {
+        for file in self.library_and_metadata_files() {
+            // Cargo notices a missing library, but may overlook a missing metadata file.
+            let is_metadata = file.extension().is_some_and(|extension| extension == "rmeta");
+            cache::track_cargo_output(&file, is_metadata.then(|| file.with_extension("rlib")));
+        }
+        for (_, program) in &self.executables {
+            // Cargo would restore an executable from a hard link, which has the same damage. It
+            // links the executable again only if the library of its package is rebuilt.
+            let list = program.with_extension("d");
+            let package = self.source_lists.iter().find(|(_, other)| *other == list);
+            let library = package.and_then(|(package, _)| self.find_library(package, None));
+            cache::track_cargo_output(program, library.map(|library| library.file.clone()));
+        }
     }
 
     /// Returns the path of the executable called `name`, if it was built.
@@ -203,7 +220,8 @@ impl BuildRequest<'_> {
         to_error: impl FnOnce(String) -> Stop,
     ) -> Result<BuildOutputs> {
         let memo = CargoMemo::new(&self.command(), self.toolkit, compiler);
-        if let Some(built) = memo.load() {
+        if let Some(built) = memo.load::<BuildOutputs>() {
+            built.track_files();
             return Ok(built);
         }
         let built = self.run(interrupt, to_error)?;
@@ -229,6 +247,9 @@ impl BuildRequest<'_> {
         interrupt: &Interrupt,
         to_error: impl FnOnce(String) -> Stop,
     ) -> Result<BuildOutputs> {
+        if self.toolkit.is_embedded {
+            embedded::restore(self.toolkit.root());
+        }
         let minutes =
             plural(estimate_wall_time(self.estimated_cpu_time).as_secs().div_ceil(60), "minute");
         let mut activity =
@@ -250,6 +271,9 @@ impl BuildRequest<'_> {
             }
         });
         drop(activity);
+        // Record the checksums of the new files, and check the files that cargo has reused.
+        output.built.track_files();
+        cache::restart_if_damaged();
         match end {
             Err(error) => Err(machine::cannot_run_rust_tool("cargo", error)),
             Ok(End::Interrupted | End::TimedOut | End::Stopped) => Err(interrupt.stop()),

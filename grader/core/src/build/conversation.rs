@@ -116,6 +116,9 @@ pub(super) fn converse_within(
 ) -> Result<RunResult> {
     let request = Request { trace, ..request(&format!("{purpose}:{test}"))? };
     let result = run_once(program, &request, allowance, interrupt.cancel());
+    if result.failure().is_some() {
+        super::cache::restart_if_programs_are_damaged();
+    }
     match &result.ending {
         Ending::Cancelled => Err(interrupt.stop()),
         Ending::Failed(failure) if failure.kind.says_nothing() => {

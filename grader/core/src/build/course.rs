@@ -24,6 +24,8 @@ use super::rustc::{
 };
 use crate::exit::{Result, Stop};
 use crate::lab::course::{self, CourseCrate};
+use crate::process::{self, End, Line};
+use crate::signals::{Interrupt, wait_for_lock};
 use crate::terminal::Activity;
 use crate::{files, machine};
 
@@ -34,6 +36,8 @@ const MAIN_LIBRARY: &str = "course";
 const JUDGE_CRATE: &str = "judge";
 /// Name of the subfolder into which a crate's sources are copied for compilation.
 const SOURCES_DIR: &str = "sources";
+/// Name of the subfolder for the compiler's incremental cache.
+const INCREMENTAL_DIR: &str = "state";
 
 /// The argument that makes a course's judge print `PACKAGE SUITE/TEST` for each of the course's
 /// tests.
@@ -80,10 +84,12 @@ pub(super) fn build(
     folders: &[PathBuf],
     tools: CompilerSetup<'_>,
     cache_root: &Path,
+    interrupt: &Interrupt,
 ) -> Result<BuiltCourse> {
     let crates: anyhow::Result<Vec<_>> =
         folders.iter().map(|folder| course::read_crates(folder)).collect();
-    let mut builder = Builder { tools, cache: cache_root.join("courses"), built_files: Vec::new() };
+    let mut builder =
+        Builder { tools, cache: cache_root.join("courses"), built_files: Vec::new(), interrupt };
     let mut dependencies = vec![builder.library("contracts"), builder.library("harness")];
     let (mut apis, mut labs) = (BTreeMap::new(), Vec::new());
     let mut packages = Vec::new();
@@ -206,6 +212,7 @@ impl CompileUnit {
 /// Compiles a course's crates. Each crate must be built after its dependencies.
 struct Builder<'a> {
     tools: CompilerSetup<'a>,
+    interrupt: &'a Interrupt,
     /// The cache folder, which has a subfolder for each compiled crate.
     cache: PathBuf,
     /// The output files of the crates that have been built so far.
@@ -299,16 +306,11 @@ impl Builder<'_> {
             name => ("lib", library_file(&folder, name)),
         };
         cache::hold_until_exit(&folder);
-        if !file.is_file() {
+        if !cache::is_intact(&folder) {
             let _activity = Activity::new("building the course's labs".to_owned());
             let stage = cache::temp_folder(&self.cache, "building").map_err(build_io_error)?;
             self.compile(unit, kind, stage.path())?;
-            // The rename may fail because another grader process has built the same crate in the
-            // meantime, which is not an error.
-            let rename_result = fs::rename(stage.path(), &folder);
-            rename_result
-                .or_else(|error| file.is_file().then_some(()).ok_or(error))
-                .map_err(build_io_error)?;
+            cache::keep(stage, &folder).map_err(build_io_error)?;
         }
         self.built_files.push(file.clone());
         Ok(file)
@@ -328,7 +330,10 @@ impl Builder<'_> {
         cache::hold_until_exit(&folder);
         fs::create_dir_all(&folder)?;
         let lock = File::create(folder.join("lock"))?;
-        lock.lock()?;
+        wait_for_lock(|| lock.try_lock())?;
+        if !cache::is_intact(&folder.join(INCREMENTAL_DIR)) {
+            let _ = fs::remove_dir_all(folder.join(INCREMENTAL_DIR));
+        }
         if folder.join(SOURCES_DIR).exists() {
             fs::remove_dir_all(folder.join(SOURCES_DIR))?;
         }
@@ -344,7 +349,7 @@ impl Builder<'_> {
         let mut command = Command::new(&self.tools.rustc);
         command.current_dir(&sources).args(["--crate-name", &unit.name, "--crate-type", kind]);
         if work_folder.is_some() {
-            command.args(option("-C", path_argument("incremental", &folder.join("state"))));
+            command.args(option("-C", path_argument("incremental", &folder.join(INCREMENTAL_DIR))));
         }
         command.args(remap_path_arguments(&sources, Path::new(unit.debug_info_dir)));
         for folder in self
@@ -357,9 +362,21 @@ impl Builder<'_> {
         }
         command
             .args(unit.dependencies.iter().flat_map(|(name, file)| extern_arguments(name, file)));
-        let output = command.args(option("--out-dir", folder)).args(&unit.arguments).output();
-        let output = output.map_err(|error| machine::cannot_run_rust_tool("rustc", error))?;
-        if output.status.success() {
+        command.args(option("--out-dir", folder)).args(&unit.arguments);
+        let mut stderr = String::new();
+        let end = process::run(&mut command, self.interrupt, None, |line| {
+            if let Line::Err(line) = line {
+                stderr.extend([&line, "\n"]);
+            }
+        });
+        let End::Exited(status) =
+            end.map_err(|error| machine::cannot_run_rust_tool("rustc", error))?
+        else {
+            return Err(self.interrupt.stop());
+        };
+        // If this fails, the next build starts without the incremental cache.
+        let _ = cache::record_files(&folder.join(INCREMENTAL_DIR));
+        if status.success() {
             let [from, to] = [folder, out].map(|folder| library_file(folder, &unit.name));
             return if work_folder.is_some() {
                 fs::rename(from, to).map_err(build_io_error)
@@ -367,7 +384,6 @@ impl Builder<'_> {
                 Ok(())
             };
         }
-        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
         Err(Stop::of_course(&unit.error).with_details(stderr))
     }
 }

@@ -116,7 +116,8 @@ pub(super) fn write_package(
         // Start from the toolkit's lock file, so that shared dependencies have the same versions.
         // Cargo adds the missing entries.
         let lock = std::fs::read_to_string(toolkit.root().join("Cargo.lock")).unwrap_or_default();
-        if write_if_changed(&folder.join("toolkit.lock"), &lock)? {
+        let is_damaged = super::lock_file::LockFile::read(&folder.join("Cargo.lock")).is_err();
+        if write_if_changed(&folder.join("toolkit.lock"), &lock)? || is_damaged {
             write_if_changed(&folder.join("Cargo.lock"), &lock)?;
         }
         Ok(file)

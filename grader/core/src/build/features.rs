@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write};
 use std::path::PathBuf;
-use std::time::Duration;
 
 use toml::Table;
 
@@ -20,7 +19,6 @@ use crate::lab::{Labs, RAFT, course};
 use crate::plan::submission::Source;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
-use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
 /// A set of cargo features, written like `harness/raft`. Features that do not exist are ignored.
@@ -117,12 +115,11 @@ impl FeatureSelection {
         wanted: Option<&FeatureSet>,
         packages: &[String],
         toolkit: &Toolkit,
-        interrupt: &Interrupt,
     ) -> io::Result<Self> {
         let file = built_features_file(toolkit);
         fs::create_dir_all(file.parent().unwrap_or(&file))?;
         let mut list = File::options().read(true).append(true).create(true).open(&file)?;
-        wait_for_lock(&list, interrupt)?;
+        wait_for_lock(&list)?;
         let built_features = io::read_to_string(&list)?;
         let defaults_of = |package| {
             if packages.iter().any(|name| name == package) {
@@ -163,21 +160,19 @@ impl FeatureSelection {
     }
 }
 
-/// Waits for the lock on `file`. Returns an error if a signal arrives first.
-fn wait_for_lock(file: &File, interrupt: &Interrupt) -> io::Result<()> {
+/// Waits for the lock on `file`, and shows the wait to the user. Returns an error if a signal
+/// arrives first.
+fn wait_for_lock(file: &File) -> io::Result<()> {
     let mut activity = None;
-    loop {
-        match file.try_lock() {
-            Err(TryLockError::WouldBlock) if interrupt.signal().is_none() => {}
-            result => return Ok(result?),
-        }
-        if activity.is_none() {
+    backend::signals::wait_for_lock(|| {
+        let result = file.try_lock();
+        if matches!(result, Err(TryLockError::WouldBlock)) && activity.is_none() {
             activity
                 .insert(Activity::new("building the test suites".to_owned()))
                 .waits(OTHER_BUILDS);
         }
-        std::thread::sleep(Duration::from_millis(10));
-    }
+        result
+    })
 }
 
 /// Returns the default features of the toolkit's `package`, in the form `package/feature`.

@@ -54,9 +54,16 @@ fn link_into(parent: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf
     let folder = parent.join(name);
     cache::hold_until_exit(&folder);
     fs::create_dir_all(&folder)?;
+    let mut has_changed = false;
     for file in files {
         let Some(name) = file.file_name() else { continue };
-        link_or_copy(file, &folder.join(name), &folder)?;
+        let destination = folder.join(name);
+        has_changed |= link_or_copy(file, &destination, &folder)?;
+        cache::track_cargo_output(&destination, None);
+    }
+    if has_changed {
+        // Record the checksums of the new links, and check the original files.
+        cache::restart_if_damaged();
     }
     Ok(folder)
 }
@@ -85,22 +92,23 @@ fn folder_name_for(files: &[PathBuf]) -> String {
 }
 
 /// Hard-links `file` to `destination`, or copies it if the file system does not support links. The
-/// update is atomic, because another grader process may do the same concurrently.
-fn link_or_copy(file: &Path, destination: &Path, folder: &Path) -> io::Result<()> {
+/// update is atomic, because another grader process may do the same concurrently. Returns
+/// `false` if `destination` was up to date.
+fn link_or_copy(file: &Path, destination: &Path, folder: &Path) -> io::Result<bool> {
     let source = file.metadata()?;
     let is_up_to_date = |existing: &fs::Metadata| {
         let same_file = (existing.dev(), existing.ino()) == (source.dev(), source.ino());
         same_file || (existing.len() == source.len() && existing.mtime() > source.mtime())
     };
     if destination.metadata().is_ok_and(|existing| is_up_to_date(&existing)) {
-        return Ok(());
+        return Ok(false);
     }
     let temp_dir = tempfile::Builder::new().prefix(".new-").tempdir_in(folder)?;
     let link = temp_dir.path().join("file");
     if fs::hard_link(file, &link).is_err() {
         fs::copy(file, &link)?;
     }
-    fs::rename(&link, destination)
+    fs::rename(&link, destination).map(|()| true)
 }
 
 #[cfg(test)]

@@ -352,6 +352,7 @@ pub fn with_builder<T>(
     let toolkit = base.toolkit()?;
     let artifacts = Artifacts::new(build_for, &toolkit, &base.settings.build, interrupt);
     work(&RustBuilder { show_progress: true, ..RustBuilder::quiet(&artifacts, base) })
+        .inspect_err(|_| cache::restart_if_damaged())
 }
 
 impl RustBuilder<'_> {

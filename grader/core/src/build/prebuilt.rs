@@ -23,6 +23,7 @@ use super::names::{CONTRACTS, HARNESS, JUDGE, NODE, REFERENCE, SUBMISSION_DEPS};
 use super::{allowed, extra_libraries};
 use crate::exit::{Result, SETUP, Stop};
 use crate::plan::toolkit::Toolkit;
+use crate::signals::Interrupt;
 
 /// Packages that are always taken from the toolkit, regardless of the source that a submission's
 /// manifest specifies.
@@ -154,6 +155,7 @@ impl Prebuilt {
         compiler: Compiler,
         toolkit: &Toolkit,
         labs: &[PathBuf],
+        interrupt: &Interrupt,
     ) -> Result<Self> {
         let node = crates.library_file(NODE)?;
         let mut suites =
@@ -171,7 +173,7 @@ impl Prebuilt {
         if let Some(suites) = suites.as_mut().filter(|_| !labs.is_empty()) {
             let dependency_dir = common_folder(&files, &cache_root).map_err(copy_error)?;
             let tools = crates.setup_for_course(&compiler, &suites.harness, &dependency_dir);
-            let course = course::build(labs, tools, &cache_root)?;
+            let course = course::build(labs, tools, &cache_root, interrupt)?;
             suites.harness = course.harness;
             suites.judge = course.judge;
             files.extend(course.files);

@@ -67,9 +67,9 @@ pub(super) fn prepare(
             cache_dir.map(|cache_dir| cache_dir.join(build_key(build_command, servers, builder)));
         let _hold = cached_build.as_deref().map(cache::hold);
         if let Some(cached_build) =
-            cached_build.as_ref().filter(|cached_build| cached_build.is_dir())
+            cached_build.as_ref().filter(|cached_build| cache::is_intact(cached_build))
         {
-            files = read_build_outputs(cached_build)?;
+            files = read_build_outputs(&cached_build.join(BUILD_DIR))?;
         } else {
             write_files(&mut files, build_command, &stage.path().join(BUILD_DIR))?;
             let result = build(build_command, servers, stage.path(), cache_dir, builder);
@@ -90,8 +90,7 @@ pub(super) fn prepare(
                 let cache_error = |error| cache::explain(create_folder_error(error));
                 let temp_dir = cache::temp_folder(cache_dir, "building").map_err(cache_error)?;
                 files.write(&temp_dir.path().join(BUILD_DIR)).map_err(cache_error)?;
-                // Ignore errors, because another session may have cached the same build first.
-                let _ = fs::rename(temp_dir.path().join(BUILD_DIR), cached_build);
+                cache::keep(temp_dir, cached_build).map_err(cache_error)?;
             }
         }
     }
@@ -241,7 +240,9 @@ fn build(
         cache_dir.filter(|_| !sandbox.has_ids()).map(|cache_dir| cache_dir.join(cache_name));
     if let Some(folder) = &cache {
         cache::hold_until_exit(folder);
+        cache::remove_if_damaged(folder);
     }
+    let is_cache_kept = cache.is_some();
     let cache = cache.unwrap_or_else(|| temp.clone());
     // Copy the precompiled Go standard library only into a new cache. A cache that a build has used
     // may contain symlinks that redirect the copy to any location.
@@ -258,7 +259,12 @@ fn build(
         cache: &cache,
         temp: &temp,
     };
-    build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(version_note.as_slice()))
+    let result = build.run(sandbox, interrupt);
+    if is_cache_kept {
+        // If this fails, the next build probably starts with an empty cache.
+        let _ = cache::record_files(&cache);
+    }
+    result.map_err(|stop| stop.with_notes(version_note.as_slice()))
 }
 
 /// Returns whether the command `text`, which builds the submission in `folder`, is likely to call

@@ -73,6 +73,8 @@ impl RustBuilder<'_> {
             formatted.insert(file.clone(), check.format(file)?);
         }
         activity.at("running clippy");
+        // Clippy would report a damaged library as an error in the submission.
+        super::cache::restart_if_damaged();
         let tool_output = ToolOutput { formatted, diagnostics: check.lint(&dependencies)? };
         Ok(style::check(&rust_sources, &tool_output))
     }

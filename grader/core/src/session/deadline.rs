@@ -7,8 +7,7 @@ use crossbeam_channel::{Receiver, Sender, after, bounded, select};
 use runner::{CancelToken, stall};
 
 use crate::exit::UNDETERMINED;
-use crate::signals::Interrupt;
-use crate::terminal;
+use crate::signals::{Interrupt, abandon_work};
 
 /// Maximum time that is reserved for writing the result before a grading platform's time limit
 /// ends. The reserved time is a tenth of the limit, or this value if that is shorter.
@@ -50,7 +49,7 @@ impl Deadline {
             interrupt.time_out();
             let grace_time = self.writing_time().mul_f64(0.8);
             if done.recv_timeout(grace_time).is_err_and(|error| error.is_timeout()) {
-                terminal::keys::give_back();
+                abandon_work();
                 std::process::exit(i32::from(UNDETERMINED));
             }
         };
@@ -74,7 +73,7 @@ impl Deadline {
     /// Returns the time that is left for builds and runs.
     pub(crate) fn remaining(self) -> Duration {
         let used = if self.is_for_platform {
-            self.start.elapsed() + self.writing_time()
+            self.start.elapsed() + backend::cache::time_before_restart() + self.writing_time()
         } else {
             stall::elapsed(self.start)
         };

@@ -130,6 +130,9 @@ fn run_job<W: RunSource>(
     let net_wall = Cell::new(Duration::ZERO);
     let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
         let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
+        if result.failure().is_some() {
+            backend::cache::restart_if_programs_are_damaged();
+        }
         holder.add_cpu_time(used.cpu);
         cpu_time.set(cpu_time.get().saturating_add(used.cpu));
         net_wall.set(net_wall.get().saturating_add(used.net_wall));

@@ -72,8 +72,7 @@ pub(super) fn run(artifacts: &Artifacts<'_>, scope: BuildScope) -> Result<BuiltC
     let PackageSelection { generated_manifest, packages, extra_packages } =
         PackageSelection::new(artifacts, scope)?;
     let wanted = build_for.required_features().filter(|_| settings.dependencies.is_empty());
-    let selection =
-        FeatureSelection::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
+    let selection = FeatureSelection::new(wanted, &packages, toolkit).unwrap_or_default();
     let compiler = artifacts.compiler()?;
     let request = BuildRequest {
         description: &match scope {

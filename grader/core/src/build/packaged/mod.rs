@@ -101,6 +101,7 @@ pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
         let archive = open_archive().ok()?.filter(|_| sources_match())?;
         let file = unpack_folder(toolkit).join("judge");
         if let Err(error) = unpack_judge(archive, &file).and_then(|()| check_judge_starts(&file)) {
+            cache::restart_if_programs_are_damaged();
             // Skip the warning below if the cache is full or read-only, because installing Rust
             // would not help. The build from source, which comes next, reports the problem with the
             // cache.
@@ -147,6 +148,7 @@ fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()
         unpack_entry(&mut archive, &name, file)?;
         memo.store(expected_checksum, Vec::new(), vec![file.to_owned()]);
     }
+    drop(cache::track_program(file));
     Ok(())
 }
 
@@ -154,6 +156,8 @@ fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()
 fn unpack_entry(archive: &mut ZipArchive<File>, name: &str, file: &Path) -> anyhow::Result<()> {
     let mut entry = archive.by_name(name)?;
     if checksum(file).is_ok_and(|sum| sum == entry.crc32()) {
+        // Ignore errors, because a read-only cache can still provide the file.
+        let _ = cache::record_checksum(file);
         return Ok(());
     }
     let folder = file.parent().unwrap_or(file);
@@ -163,7 +167,8 @@ fn unpack_entry(archive: &mut ZipArchive<File>, name: &str, file: &Path) -> anyh
     temp_file.as_file().set_permissions(Permissions::from_mode(0o755))?;
     // Close the file before renaming it, because a file that is open for writing cannot be
     // executed.
-    Ok(temp_file.into_temp_path().persist(file)?)
+    temp_file.into_temp_path().persist(file)?;
+    Ok(cache::record_checksum(file)?)
 }
 
 fn checksum(file: &Path) -> io::Result<u32> {

@@ -81,7 +81,8 @@ pub(super) fn faster_arguments(
         cache_folder.and_then(|folder| archive_cache_path(optimizer, folder, &jar, &arguments));
     optimizer.add_files(single_file(&jar_path, jar))?;
 
-    let archive = cache_file.as_ref().and_then(|file| fs::read(file).ok()).or_else(|| {
+    let intact_file = cache_file.as_ref().filter(|file| cache::is_file_intact(file));
+    let archive = intact_file.and_then(|file| fs::read(file).ok()).or_else(|| {
         let events = optimizer.sample_test.map_or(Some(Stdio::null()), |test| {
             Some(record_sample_events(optimizer, test)?.into())
         })?;
@@ -215,5 +216,6 @@ fn archive_cache_path(
 fn store_in_cache(archive: &[u8], file: &Path) -> Option<()> {
     let folder = file.parent()?;
     let _ = fs::remove_dir_all(folder);
-    fs::create_dir_all(folder).and_then(|()| write_if_changed(file, archive)).ok().map(drop)
+    fs::create_dir_all(folder).and_then(|()| write_if_changed(file, archive)).ok()?;
+    cache::record_checksum(file).ok()
 }
