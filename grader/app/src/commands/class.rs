@@ -3,7 +3,9 @@
 use std::env;
 use std::time::Instant;
 
+use confine::Sandbox;
 use go_labs::CourseTests;
+use go_labs::build::network::uses_ports;
 use reports::Shard;
 
 use crate::build::artifacts::{Artifacts, BuildFor};
@@ -14,7 +16,7 @@ use crate::class::folders::ReportFolders;
 use crate::class::invocation::{self, Invocation};
 use crate::class::plan::ClassPlan;
 use crate::cli::ClassArgs;
-use crate::exit::{PASSED, Result};
+use crate::exit::{PASSED, Result, Stop, UNCONFINED};
 use crate::intake::finder::SubmissionKind;
 use crate::plan::BaseConfig;
 use crate::signals::Interrupt;
@@ -35,6 +37,9 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
     let plan = &class.plan;
     if !plan.repair.is_empty() {
         return invocation::begin_repairs(class).map(|()| PASSED);
+    }
+    if !no_run && !base.is_sandbox_chosen {
+        base.sandbox = sandbox_for_classmates(&base.sandbox, &plan.lab)?;
     }
     if let Some(warning) =
         class.has_servers().then(|| servers::isolation_warning(&base.sandbox)).flatten()
@@ -76,6 +81,24 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
         start,
     }
     .grade(class)
+}
+
+/// Returns `sandbox` for a class whose instructor has not chosen a sandbox mode. Fails unless the
+/// machine keeps each submission of `lab` from other people's files and from the network.
+fn sandbox_for_classmates(sandbox: &Sandbox, lab: &SubmissionKind) -> Result<Sandbox> {
+    let refuse = |problem: String, risk: &str| {
+        let remedy = "Use another machine, or pass `--sandbox auto` to accept this risk";
+        Stop::new(UNCONFINED, format!("{problem}. A submission could therefore {risk}. {remedy}"))
+    };
+    let sandbox = sandbox.requiring_files_and_network().map_err(|missing| {
+        refuse(missing.to_string(), "read its classmates' files or reach other hosts")
+    })?;
+    if let (Some(course), Err(reason)) = (lab.go_course(), sandbox.own_network())
+        && course.sources().unwrap_or_default().into_iter().any(|(_, text)| uses_ports(&text))
+    {
+        return Err(refuse(format!("the lab uses TCP or UDP, but {reason}"), "reach other hosts"));
+    }
+    Ok(sandbox)
 }
 
 /// Creates the builder that is used for all submissions of the class.

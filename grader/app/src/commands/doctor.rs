@@ -349,7 +349,7 @@ fn check_network(base: &BaseConfig) -> CheckOutcome {
         }
         Mode::Auto | Mode::Off => {
             "Go labs that use TCP or UDP will use this machine's network, so their tests run one \
-             at a time"
+             at a time. `grader class` grades such a lab only with `--sandbox auto`"
         }
     };
     Degraded(format!("{reason}. {consequence}"))
