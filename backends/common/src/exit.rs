@@ -45,7 +45,7 @@ pub const NOT_REPRODUCED: u8 = 121;
 /// No test failed, but the result is incomplete. For example, the toolkit itself failed in a run,
 /// or the session ended before all runs were complete.
 pub const UNDETERMINED: u8 = 122;
-/// The machine cannot provide the sandbox that `--sandbox require` demands.
+/// The machine cannot provide the sandbox that `--sandbox require` or `grader class` demands.
 pub const UNCONFINED: u8 = 123;
 
 /// The grading of a class is incomplete, because some results still need review, the command

@@ -27,7 +27,8 @@ impl TraceFile {
     /// # Errors
     /// Fails if the temporary file cannot be created.
     pub fn temporary() -> Result<Self> {
-        let file = tempfile::Builder::new().prefix("grader-trace-").tempfile();
+        let file =
+            tempfile::Builder::new().prefix(&confine::owner::name_prefix("trace")).tempfile();
         file.map(Self::Temporary).map_err(|error| {
             machine::fault("cannot create a temporary file for the event trace of the run", error)
         })

@@ -59,6 +59,13 @@ pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> 
     )?;
     let (zip, out) = (&files[0].contents, args.out.display());
     let write_error = |error| Stop::new(WRITE_FAILED, format!("cannot write `{out}`: {error}"));
+    let file = crate::files::absolute(&args.out);
+    if let (Some(folder), Some(name)) = (file.parent(), file.file_name())
+        && folder.is_dir()
+        && folder.ancestors().any(|ancestor| ancestor.join(".git").exists())
+    {
+        scaffold::ignore::exclude_from_git(folder, &[&name.to_string_lossy()])?;
+    }
     write_if_changed(&args.out, zip).map_err(write_error)?;
     Screen::Stdout.print(&format!(
         "wrote `{out}` ({}), an autograder for {labs}\n\nOn Gradescope, upload this file under \

@@ -163,6 +163,9 @@ fn run_and_explain(
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
+    if result.failure().is_some() {
+        backend::cache::restart_if_programs_are_damaged();
+    }
     runner::explain_failure(program, request, allowance, interrupt.cancel(), &mut result);
     Ok(result)
 }

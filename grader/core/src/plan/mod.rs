@@ -52,6 +52,8 @@ pub struct BaseConfig {
     pub settings: Settings,
     /// The sandbox for the submission's processes.
     pub sandbox: Sandbox,
+    /// Whether an option, a variable or the settings file specifies the mode of the sandbox.
+    pub is_sandbox_chosen: bool,
     /// How progress is displayed while tests run.
     pub progress: ProgressMode,
     /// The level of detail of printed reports.
@@ -94,14 +96,9 @@ impl BaseConfig {
         lab::register(&settings.build.labs)?;
         settings.build.scenarios().try_for_each(|(_, scenario)| lab::check_roles(scenario))?;
         let toolkit_override = args.toolkit.clone().or_else(|| settings.toolkit.clone());
-        let sandbox = Sandbox::new(args.sandbox.or(settings.sandbox).unwrap_or_default().into())
+        let sandbox_mode = args.sandbox.or(settings.sandbox);
+        let sandbox = Sandbox::new(sandbox_mode.unwrap_or_default().into())
             .map_err(|missing| Stop::new(UNCONFINED, missing.to_string()))?;
-        if let (confine::Mode::Require, Err(reason)) = (sandbox.mode(), sandbox.protects_builds()) {
-            terminal::warn(&format!(
-                "the sandbox is incomplete: {reason}. A submission may therefore read files that \
-                 it should not see, such as the course's solution. See `docs/trust.md`"
-            ));
-        }
         let history_override = args.history.clone().or_else(|| settings.history.folder.clone());
         let detail = args.detail();
         let progress = match detail {
@@ -117,6 +114,7 @@ impl BaseConfig {
             hidden_tests: scoring::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
+            is_sandbox_chosen: sandbox_mode.is_some(),
             progress,
             detail,
             start_date,

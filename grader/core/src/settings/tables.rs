@@ -198,7 +198,7 @@ pub struct HistorySettings {
     pub folder: Option<PathBuf>,
     /// Number of days to keep a session. Default: 90.
     pub(crate) keep_days: Option<u32>,
-    /// Number of sessions to keep. Default: 200.
+    /// Number of sessions to keep for each submission. Default: 200.
     pub(crate) keep_sessions: Option<u32>,
 }
 

@@ -104,9 +104,12 @@ fn read_upload(
 ) -> Result<UploadContents<Source>> {
     let workspace = Workspace::new(unpacked).part(&real_path.to_string_lossy());
     backend::cache::hold_until_exit(workspace.path());
+    backend::cache::remove_if_damaged(workspace.path());
     let reader = Reader { finder, assumptions: &Assumptions::new(), has_one_row: false };
     let opened =
         reader.read(&Upload::named(PathBuf::new(), real_path.to_owned()), real_path, &workspace);
+    // This fails if nothing had to be unpacked, because the folder then does not exist.
+    let _ = backend::cache::record_files(workspace.path());
     if opened.is_err() {
         backend::cache::check_folder(unpacked, "XDG_CACHE_HOME")?;
     }
