@@ -228,17 +228,23 @@ fn check_c_compiler(go: &GoCommand<'_>) -> Result<()> {
 }
 
 /// Hard-links the cached executable to `output`. The link stays valid even if another build
-/// replaces the cache entry.
+/// replaces the cache entry. Fails if the executable is missing or damaged.
 fn link_from_cache(cache_path: &Path, output: &Path) -> io::Result<()> {
     let _hold = cache::hold(cache_path.parent().unwrap_or(cache_path));
+    if !cache::is_file_intact(cache_path) {
+        return Err(io::ErrorKind::InvalidData.into());
+    }
     fs::hard_link(cache_path, output)
 }
 
 /// Stores the executable `output` in the cache, and removes the previously cached version.
 fn store_in_cache(output: &Path, cache_path: &Path) -> io::Result<()> {
+    // An executable that was linked from damaged files would have a valid checksum.
+    cache::restart_if_damaged();
     let slot = cache_path.parent().unwrap_or(cache_path);
     let _hold = cache::hold(slot);
     let _ = fs::remove_dir_all(slot);
     fs::create_dir_all(slot)?;
-    fs::hard_link(output, cache_path)
+    fs::hard_link(output, cache_path)?;
+    cache::record_checksum(cache_path)
 }

@@ -103,9 +103,9 @@ impl GoBuilder<'_> {
         let name = format!("library-{}", short_name(Sha256::new_with_prefix(key)));
         let folder = self.programs_folder()?.join(name);
         cache::hold_until_exit(&folder);
-        if !folder.is_dir() {
+        if !cache::is_intact(&folder) {
             let _lock = self.acquire_build_lock("go-library.lock", activity)?;
-            if !folder.is_dir() {
+            if !cache::is_intact(&folder) {
                 activity.at("compiling Go's standard library (first time only, up to 2 minutes)");
                 self.compile_library(&folder)?;
             }
@@ -134,10 +134,7 @@ impl GoBuilder<'_> {
                 outcome.errors.join("; "),
             ));
         }
-        // Ignore errors. On a system without file locks, another grader process may have created
-        // the folder first.
-        let _ = fs::rename(stage, folder);
-        Ok(())
+        cache::keep(temporary, folder).map_err(|error| self.build_folder_error(&error))
     }
 }
 

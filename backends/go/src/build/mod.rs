@@ -364,6 +364,7 @@ impl<'a> GoBuilder<'a> {
     fn shared_cache(&self) -> PathBuf {
         let folder = self.target_folder.join("go/build");
         cache::hold_until_exit(&folder);
+        cache::track_go_cache(&folder);
         folder
     }
 

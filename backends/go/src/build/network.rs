@@ -14,8 +14,7 @@ use confine::{Mode, Sandbox};
 use regex_lite::Regex;
 
 use super::lab::{Lab, SourceFile};
-use crate::exit::Result;
-use crate::machine;
+use crate::exit::{Result, Stop, UNCONFINED};
 use crate::plan::syntax::{GoFile, words_and_literals};
 
 /// Regular expression for identifiers and string literals that show that a program uses TCP or UDP.
@@ -43,7 +42,7 @@ impl NetworkAccess {
     /// Decides whether the runs of `lab` may use a network.
     ///
     /// # Errors
-    /// Fails if the lab needs the machine's network, but the sandbox mode requires all protections.
+    /// Fails if the lab needs the machine's network, but the sandbox does not allow that.
     pub(super) fn for_lab(lab: &Lab, sandbox: &Sandbox) -> Result<Self> {
         let port_users: Vec<&SourceFile> =
             lab.files.values().filter(|file| uses_ports(&file.text)).collect();
@@ -60,11 +59,13 @@ impl NetworkAccess {
             _ if !is_needed => {
                 Ok(Self { is_allowed: false, note: Some(NO_NETWORK_NOTE.to_owned()) })
             }
-            Mode::Auto => Ok(allowed),
-            Mode::Require => Err(machine::fault(
-                "cannot run a lab that uses TCP or UDP in the sandbox that `--sandbox require` \
-                 demands",
-                format!("{reason}. Use another machine, or pass `--sandbox auto`"),
+            _ if sandbox.may_share_network() => Ok(allowed),
+            _ => Err(Stop::new(
+                UNCONFINED,
+                format!(
+                    "the lab uses TCP or UDP, but {reason}. A submission could therefore reach \
+                     other hosts. Use another machine, or pass `--sandbox auto`"
+                ),
             )),
         }
     }

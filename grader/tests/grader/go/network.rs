@@ -8,11 +8,12 @@ use serde_json::Value;
 
 use super::class::dir_with_empty_class;
 use super::{
-    MACHINE, TESTS_FAILED, copy_folder, dir_with_go_course, fixture_path, grader,
-    run_and_read_report,
+    TESTS_FAILED, copy_folder, dir_with_go_course, fixture_path, grader, run_and_read_report,
 };
 use crate::gradescope::deny_syscall;
 use crate::{TestDir, read_json};
+
+const UNCONFINED: i32 = 123;
 
 /// A Go test that connects to its own listener through `localhost`. The test then checks that it
 /// cannot connect to an address outside the sandbox, which replaces `{}`.
@@ -119,7 +120,7 @@ fn runs_that_use_tcp_ports_do_not_overlap_if_namespaces_are_unavailable() {
         let output = run_for_output(&dir, run, 0);
         assert!(output.contains(PARTLY_CONFINED_NOTE), "{output}");
     });
-    let required = run_for_output(&dir, "run listens --sandbox require", MACHINE);
+    let required = run_for_output(&dir, "run listens --sandbox require", UNCONFINED);
     assert!(required.contains("Use another machine, or pass `--sandbox auto`"), "{required}");
 }
 
@@ -143,7 +144,10 @@ fn sandbox_without_namespaces_allows_tcp_only_if_course_tests_use_tcp() {
     for student in ["class/ann", "class/bob"] {
         copy_folder(&fixture_path("go"), &dir.path(student));
     }
-    let graded = run_for_output(&dir, "class class --count 4 --clock real --out out", 0);
+    let class = "class class --count 4 --clock real --out out";
+    let refused = run_for_output(&dir, class, UNCONFINED);
+    assert!(refused.contains("Use another machine, or pass `--sandbox auto`"), "{refused}");
+    let graded = run_for_output(&dir, &format!("{class} --sandbox auto"), 0);
     assert!(graded.contains(&format!("2 submissions: {PARTLY_CONFINED_NOTE}")), "{graded}");
     let summary = read_json(&dir.path("out/summary.json"));
     for row in summary["submissions"].as_array().expect("a list") {
