@@ -499,7 +499,9 @@ fn sandboxed_compiler_cannot_read_the_compiled_reference_solution() {
     let folders: Vec<_> =
         crate::files(&lent).into_iter().map(|folder| crate::files(&lent.join(folder))).collect();
     let has_only_contracts = |names: &Vec<String>| {
-        names.len() == 2 && names.iter().all(|name| name.starts_with("libcontracts-"))
+        // The hidden files contain the checksums of the libraries.
+        let libraries: Vec<_> = names.iter().filter(|name| !name.starts_with('.')).collect();
+        libraries.len() == 2 && libraries.iter().all(|name| name.starts_with("libcontracts-"))
     };
     assert!(folders.iter().any(has_only_contracts), "{folders:?}");
     let mut secrets =
