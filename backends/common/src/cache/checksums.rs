@@ -121,8 +121,8 @@ pub fn is_file_intact(file: &Path) -> bool {
     Record::read(file).is_some_and(|record| checksum(file).is_ok_and(|sum| sum == record.sum))
 }
 
-/// Returns whether `file` exists and has its recorded checksum. Writes a new record if there is none,
-/// if the file was copied, or if the file `may_be_rebuilt` by other programs and has been rebuilt.
+/// Returns whether `file` exists and has its recorded checksum. Writes a new record if there is
+/// none, if the file was copied, or if another program has rebuilt a file that `may_be_rebuilt`.
 pub(super) fn has_recorded_checksum(file: &Path, may_be_rebuilt: bool) -> bool {
     let Ok(current) = Record::measure(file) else { return false };
     match Record::read(file) {

@@ -101,8 +101,8 @@ pub fn track_library(file: &Path) {
     used_files().libraries.entry(file.to_owned()).or_default();
 }
 
-/// Notes that builds read `file`, which cargo has built, or a link to such a file. If the file is damaged, `rebuild_trigger`
-/// is removed with it.
+/// Notes that builds read `file`, which is an output of cargo or a link to such an output. If the
+/// file is damaged, `rebuild_trigger` is removed with it.
 pub fn track_cargo_output(file: &Path, rebuild_trigger: Option<PathBuf>) {
     let library = Library { is_from_cargo: true, rebuild_trigger, checked: None };
     used_files().libraries.insert(file.to_owned(), library);
