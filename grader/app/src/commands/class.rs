@@ -38,7 +38,7 @@ pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
     if !plan.repair.is_empty() {
         return invocation::begin_repairs(class).map(|()| PASSED);
     }
-    if !no_run && !base.is_sandbox_chosen {
+    if !no_run && base.chosen_sandbox_mode.is_none() {
         base.sandbox = sandbox_for_classmates(&base.sandbox, &plan.lab)?;
     }
     if let Some(warning) =

@@ -52,8 +52,8 @@ pub struct BaseConfig {
     pub settings: Settings,
     /// The sandbox for the submission's processes.
     pub sandbox: Sandbox,
-    /// Whether an option, a variable or the settings file specifies the mode of the sandbox.
-    pub is_sandbox_chosen: bool,
+    /// The mode of the sandbox, if an option, a variable or the settings file specifies a mode.
+    pub chosen_sandbox_mode: Option<confine::Mode>,
     /// How progress is displayed while tests run.
     pub progress: ProgressMode,
     /// The level of detail of printed reports.
@@ -114,7 +114,7 @@ impl BaseConfig {
             hidden_tests: scoring::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
-            is_sandbox_chosen: sandbox_mode.is_some(),
+            chosen_sandbox_mode: sandbox_mode.map(Into::into),
             progress,
             detail,
             start_date,
