@@ -210,9 +210,11 @@ fn submission_that_cannot_be_tested_gets_every_report_with_the_cause() {
     };
     write_submission(&dir.path("mine"), "mine", &lib_source("good"));
     run(0);
+    fs::copy(dir.path("r.json"), dir.path("before.json")).expect("copied");
     write_submission(&dir.path("mine"), "mine", "fn broken() { no_such_function() }");
     run(101);
     assert_cause("no_such_function");
+    grader(&dir, "compare before.json r.json").assert().code(125);
     dir.write("mine/Cargo.toml", "<<<<<<< HEAD\n");
     run(2);
     assert_cause("Cargo.toml has an error on line 1");

@@ -206,7 +206,16 @@ impl Comparison {
         }
         let new_tests: BTreeMap<&str, _> = tests_by_id(after).collect();
         let removed_tests = tests_by_id(before).filter(|(id, _)| !new_tests.contains_key(id));
-        compared.extend(removed_tests.map(|(_, (_, test))| unmatched_test(test, Change::Gone)));
+        compared.extend(removed_tests.map(|(_, (_, test))| {
+            let gone = unmatched_test(test, Change::Gone);
+            // A submission that no longer builds has lost the tests that it passed.
+            if after.is_failed_build() && test.passed() > 0 {
+                let after = Some(Counts { verdict: TestVerdict::Fail, runs: 1, failed: 1 });
+                Compared { change: Change::Worse, after, ..gone }
+            } else {
+                gone
+            }
+        }));
         let number_of_tests = compared.len();
         compared.extend(compare_time_limits(before, after));
         classify_rate_changes(&mut compared, alpha);
