@@ -39,6 +39,9 @@ pub enum Bug {
     VotesTwice,
     /// The server clears its vote when it receives a request from the current leader.
     ClearsItsVoteForALeader,
+    /// A server that asks for pre-votes clears its vote if the current leader's request starts
+    /// beyond the end of its log.
+    ClearsItsVoteAsAPreCandidate,
     /// The server grants a vote to a request from an earlier term.
     VotesInOldTerms,
     /// The server grants a vote without checking that the candidate's log is up to date.
@@ -98,7 +101,7 @@ impl Bug {
     pub(crate) fn required_liberty(self) -> Option<Liberty> {
         match self {
             Self::CountsAVoterTwice => Some(RepeatsRequests),
-            Self::CountsPreVotes => Some(UsesPreVotes),
+            Self::CountsPreVotes | Self::ClearsItsVoteAsAPreCandidate => Some(UsesPreVotes),
             Self::CommitsBeyondTheRequest => Some(SplitsRequests),
             _ => None,
         }

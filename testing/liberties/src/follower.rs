@@ -13,7 +13,7 @@ use crate::liberty::Liberty::{
     SucceedsBelowItsCommit,
 };
 use crate::liberty::random_up_to;
-use crate::state::State;
+use crate::state::{Role, State};
 
 impl State {
     /// Processes the sender and the term of a leader's request, and returns whether to accept the
@@ -37,6 +37,13 @@ impl State {
     }
 
     pub(crate) fn append_entries(&mut self, args: AppendEntriesArgs) -> AppendEntriesReply {
+        if self.design.has_bug(Bug::ClearsItsVoteAsAPreCandidate)
+            && matches!(&self.role, Role::Candidate(pending, _) if pending.term > self.saved.term)
+            && args.term == self.saved.term
+            && args.prev_log_index > self.saved.log.last_index()
+        {
+            self.saved_mut().voted_for = None;
+        }
         let is_current = self.accept_leader(args.leader_id, args.term);
         let (success, next_index) = if is_current { self.try_append(args) } else { (false, 0) };
         AppendEntriesReply { term: self.saved.term, success, next_index }

@@ -9,8 +9,8 @@ use labrpc::Knobs;
 use labrpc::knobs::Chance;
 
 use crate::{
-    Setup, ballots, between_saves, elections, idle, isolation, killed, lost_leaders, on_cluster,
-    persistence, remembered, slow, small, stale_state, steered, waste,
+    Demands, Setup, ballots, between_saves, elections, idle, isolation, kept_votes, killed,
+    lost_leaders, on_cluster, persistence, remembered, slow, small, stale_state, steered, waste,
 };
 
 /// The default network settings of this suite. While the network is unreliable, it drops every
@@ -359,6 +359,20 @@ pub const SUITE: Suite = Suite {
             knobs: Some(HANGING_NETWORK),
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),
             ..Test::DEFAULT
+        },
+        Test {
+            course_name: "TestKeptVotesPlus",
+            description: "A server keeps its vote for the whole term, so it refuses a rival \
+                          candidate whose request arrives long after the election",
+            // The course's rules assume that a connected server gets its messages.
+            run: |ctx| {
+                on_cluster(
+                    ctx,
+                    Setup { demands: Demands::NONE, ..setup(3) },
+                    kept_votes::kept_votes,
+                )
+            },
+            ..kept_votes::TEST
         },
         crate::explore::RANDOM_SCENARIOS,
     ],

@@ -81,7 +81,7 @@ fn every_lab_test_has_a_unique_id_and_complete_metadata() {
             let is_drawn = test.id == scenario::DRAWN_TEST;
             let may_be_free = is_drawn
                 || ["snapshots", "kv"].contains(&suite.id)
-                || ["channels-quit-closed", "mutex-quit-closed", "three-reduces"]
+                || ["channels-quit-closed", "mutex-quit-closed", "three-reduces", "kept-votes"]
                     .contains(&test.id);
             assert!(test.points > 0 || may_be_free, "{test:?}");
             assert!(test.points == 0 || !is_drawn, "{test:?}");

@@ -22,7 +22,9 @@ const MAX_DELIVERIES: u32 = 16;
 /// The RequestVote requests that one candidate has sent in one term.
 #[derive(Debug)]
 pub struct VoteRequests {
+    /// The term of the election.
     pub term: Term,
+    /// The latest request to each of the other servers.
     pub requests: Vec<Sent>,
 }
 

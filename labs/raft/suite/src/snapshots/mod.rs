@@ -26,7 +26,7 @@ use self::lag::SnapshotLag;
 use crate::agree::random_command;
 use crate::limits::STORED_BYTES;
 use crate::steering::wait_until;
-use crate::{Cluster, Demands, Setup, election_time, on_cluster};
+use crate::{Cluster, Demands, Setup, election_time, kept_votes, on_cluster};
 
 /// Default number of commands between two snapshots.
 const SNAPSHOT_INTERVAL: usize = 10;
@@ -139,6 +139,15 @@ pub const SUITE: Suite = Suite {
         late::OLD_TERMS,
         late::LATE_REPLIES,
         big::BIG_SNAPSHOTS,
+        Test {
+            course_name: "TestKeptVotesSnapshots",
+            description: "A server keeps its vote when it takes or installs a snapshot",
+            run: |ctx| {
+                let setup = snapshot_setup(3, kept_votes::MISSED_COMMANDS - 1);
+                on_cluster(ctx, setup, kept_votes::kept_votes)
+            },
+            ..kept_votes::TEST
+        },
         crate::explore::RANDOM_SNAPSHOT_SCENARIOS,
     ],
     ..crate::DEFAULT
