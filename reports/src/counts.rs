@@ -53,6 +53,9 @@ pub struct TestCounts {
     /// [`TestReport::deducts_for_violations`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_costly_violation: bool,
+    /// See [`TestReport::deducts_for_failures`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deducts_for_failures: bool,
     /// See [`TestReport::has_unchecked_raft`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_unchecked_raft: bool,
@@ -103,6 +106,7 @@ impl From<&TestReport> for TestCounts {
             passes_on_real_clock: test.passes_on_real_clock(),
             replaced: if test.is_overruled() { 0 } else { test.replaced_runs },
             has_costly_violation: test.has_costly_violation(),
+            deducts_for_failures: test.deducts_for_failures,
             has_unchecked_raft: test.has_unchecked_raft,
         }
     }

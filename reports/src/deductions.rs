@@ -1,8 +1,8 @@
-//! Computes and explains the points that a safety violation costs in a test without points.
+//! Computes and explains the points that a failure costs in a test without points.
 //!
 //! Some suites have tests without points, so that adding such a test does not change the suite's
-//! total. A violation in such a test still proves that the submission is unsafe. It therefore costs
-//! as much as one other test of the suite. A suite never gives less than 0 points.
+//! total. A failure of such a test still proves a bug. The suite therefore loses what one of its
+//! typical tests would lose for the same runs. A suite never gives less than 0 points.
 
 use protocol::FailureKind;
 
@@ -12,21 +12,32 @@ use crate::remarks::{Subject, listed};
 use crate::score::{Scheme, Score};
 use crate::units::plural;
 
-/// The rule for deductions, as reports state it.
-const RULE: &str =
-    "a safety violation in a test without points costs as much as one other test of its suite";
+/// The note for a report that contains only tests without points. Its score is always "0 of 0
+/// points", although a failure costs points in a graded run.
+const NO_POINTS_TO_LOSE: &str = "a failed test without points costs as much as one other test of \
+                                 its suite. To see this cost in the points, run the whole suite";
+
+/// The note for a report in which a test without points might have failed in a missing run.
+const MISSING_RUNS: &str = "not every test without points got all its runs. The score may be too \
+                            high, because a failure of such a test costs points";
 
 impl Scheme {
-    /// Adds a note about deductions if the scored `report` contains only tests without points. Its
-    /// score is then always "0 of 0 points", although a violation costs points in a graded run.
-    pub(crate) fn note_hidden_cost(&self, report: &mut Report) {
-        let note = format!("{RULE}. To see this cost in the points, run the whole suite");
-        let has_no_points = report.tests().all(|test| test.points == 0)
-            && report.score.as_ref().is_some_and(|marks| marks.score.of <= 0.0);
-        let deducts =
-            !self.skips_deductions && report.tests().any(|test| test.deducts_for_violations);
-        if has_no_points && deducts && !report.notes.contains(&note) {
-            report.add_note(&note, Subject::Session);
+    /// Adds notes about the deductions that the score of `report` cannot show.
+    pub(crate) fn note_hidden_costs(&self, report: &mut Report) {
+        let deducting = || report.tests().filter(|test| self.charges_for_failures(&(*test).into()));
+        let unfinished = deducting().filter(|test| test.failed == 0 && test.not_made() > 0);
+        let unfinished: Vec<String> = unfinished.map(|test| test.id.clone()).collect();
+        let Some(score) = report.score.as_ref().map(|marks| marks.score) else { return };
+        let has_no_points = score.of <= 0.0 && report.tests().all(|test| test.points == 0);
+        let (note, subject) = if has_no_points && deducting().any(|test| test.failed > 0) {
+            (NO_POINTS_TO_LOSE, Subject::Runs)
+        } else if score.points > 0.0 && !unfinished.is_empty() {
+            (MISSING_RUNS, Subject::Tests(unfinished))
+        } else {
+            return;
+        };
+        if !report.notes.iter().any(|existing| existing == note) {
+            report.add_note(note, subject);
         }
     }
 
@@ -35,22 +46,41 @@ impl Scheme {
         test.has_costly_violation && !self.skips_deductions
     }
 
-    /// Returns how many points `suite` loses because of a safety violation in `test`. Only a test
-    /// that is worth 0 points causes such a deduction. All deductions together never exceed the
-    /// points that the suite has earned.
+    /// Returns whether any failure of `test` causes a deduction. If the course has set the test's
+    /// points itself, even to 0, those points apply instead.
+    fn charges_for_failures(&self, test: &TestCounts) -> bool {
+        test.deducts_for_failures && !self.skips_deductions && !self.tests.contains_key(&test.test)
+    }
+
+    /// Returns how many points `suite` loses because `test` failed. Only a test that is worth 0
+    /// points causes such a deduction. All deductions together never exceed the points that the
+    /// suite has earned.
     pub(crate) fn deduction(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
-        let has_deduction = |test: &&TestCounts| {
-            self.charges_for_violation(test) && self.max_points(suite, test) <= 0.0
-        };
-        if !has_deduction(&test) {
+        let fraction = self.deducted_fraction(suite, test);
+        if fraction <= 0.0 {
             return 0.0;
         }
         let earlier_tests = suite.tests.iter().take_while(|other| other.test != test.test);
-        let earlier_deductions = earlier_tests.filter(has_deduction).count() as f64;
+        let earlier: f64 = earlier_tests.map(|test| self.deducted_fraction(suite, test)).sum();
         let earned: f64 =
             suite.tests.iter().map(|test| self.score_without_deduction(suite, test).points).sum();
-        let cost = self.points_of_typical_test(suite);
-        (earned - earlier_deductions * cost).clamp(0.0, cost)
+        let typical = self.points_of_typical_test(suite);
+        (earned - earlier * typical).clamp(0.0, fraction * typical)
+    }
+
+    /// Returns what `test` costs, as a fraction of a typical test, from 0 to 1.
+    ///
+    /// The rule for flaky tests applies to all failures except safety violations. A test without
+    /// points would otherwise be stricter than a test with points.
+    fn deducted_fraction(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
+        match () {
+            () if self.max_points(suite, test) > 0.0 => 0.0,
+            () if self.charges_for_violation(test) => 1.0,
+            () if test.failed > 0 && self.charges_for_failures(test) => {
+                1.0 - self.flaky.earned_fraction(test)
+            }
+            () => 0.0,
+        }
     }
 
     /// Returns the median of the points of the tests in `suite`, ignoring the tests without points.
@@ -67,17 +97,8 @@ pub(crate) fn explain_deductions(scored: &[(TestCounts, Score)]) -> Option<Strin
     let deducted = || scored.iter().filter(|(_, score)| score.points < 0.0);
     let tests = listed(&deducted().map(|(test, _)| test.test.as_str()).collect::<Vec<_>>())?;
     let cost = format_cost(deducted().map(|(_, score)| *score).sum());
-    let is_unpaid = |(test, score): &&(TestCounts, Score)| {
-        test.has_costly_violation && score.of <= 0.0 && score.points >= 0.0
-    };
-    let remainder = match scored.iter().filter(is_unpaid).count() {
-        0 => String::new(),
-        count => format!(
-            ". Violations in {} cost nothing more, because a suite never gives less than 0 points",
-            plural(count as u64, "other test")
-        ),
-    };
-    Some(format!("safety violations cost {cost} in these tests without points: {tests}{remainder}"))
+    let count = plural(deducted().count() as u64, "failed test");
+    Some(format!("{count} without points cost {cost}: {tests}"))
 }
 
 /// Formats a negative `score` as a cost, such as "1.5 points".
@@ -93,7 +114,7 @@ impl TestReport {
     pub(crate) fn describe_score(&self) -> Option<String> {
         let score = self.score.map(Score::rounded).filter(|score| score.of > 0.0);
         let earned = score.map(|Score { points, of }| format!("{points} of {of} points"));
-        earned.or_else(|| self.describe_deduction().map(|cost| format!("a violation {cost}")))
+        earned.or_else(|| self.describe_deduction())
     }
 
     /// Returns whether a run had a safety violation, and this test deducts points for violations.
@@ -103,29 +124,10 @@ impl TestReport {
             && self.failures.iter().any(|failure| failure.kind == FailureKind::Safety)
     }
 
-    /// Returns whether this test will cost points in a graded run. Returns `false` if the test is
-    /// already scored, because its score then shows the cost.
-    fn predicts_deduction(&self) -> bool {
-        self.score.is_none() && self.points == 0 && self.has_costly_violation()
-    }
-
-    /// Returns a phrase such as "costs 1 point", if this test is worth 0 points and a safety
-    /// violation in it reduces the score.
+    /// Returns a phrase such as "costs 1 point", if this test is worth 0 points and its failure
+    /// reduces the score.
     pub(crate) fn describe_deduction(&self) -> Option<String> {
-        match self.score {
-            Some(score) => (score.points < 0.0).then(|| format!("costs {}", format_cost(score))),
-            None => self.predicts_deduction().then(|| "costs points".to_owned()),
-        }
-    }
-}
-
-impl Report {
-    /// Returns a remark about the tests that are worth 0 points, but whose safety violations will
-    /// reduce the score in a graded run. Returns `None` if there are no such tests, or if the
-    /// report has a score.
-    pub(crate) fn predicted_deductions(&self) -> Option<String> {
-        let tests = self.tests().filter(|test| test.predicts_deduction());
-        let tests = listed(&tests.map(|test| test.id.as_str()).collect::<Vec<_>>())?;
-        Some(format!("{RULE}. This applies to: {tests}"))
+        let score = self.score.filter(|score| score.points < 0.0)?;
+        Some(format!("costs {}", format_cost(score)))
     }
 }

@@ -21,7 +21,7 @@ pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: u
     let mut lines = vec![test.description.clone(), describe_outcome(suite, test)];
     lines.extend(
         test.describe_deduction()
-            .map(|cost| format!("This test has no points, but its safety violation {cost}.")),
+            .map(|cost| format!("This test has no points, but its failure {cost}.")),
     );
     for failure in test.failures.iter().take(MAX_FAILURES_SHOWN) {
         lines.push(String::new());

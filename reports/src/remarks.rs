@@ -88,8 +88,7 @@ pub fn listed(names: &[&str]) -> Option<String> {
 impl Report {
     /// Returns all notes and warnings about the session, one line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
-        let notes = self.predicted_deductions().into_iter().chain(self.notes.iter().cloned());
-        let notes = notes.chain(self.disputes());
+        let notes = self.notes.iter().cloned().chain(self.disputes());
         let notes = notes.chain(self.disturbed()).chain(self.paced());
         notes.chain(self.given_up()).chain(self.unobserved()).chain(self.isolation_note())
     }

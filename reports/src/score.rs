@@ -88,7 +88,8 @@ pub struct Scheme {
     /// Points of individual tests, keyed by full test ID. An entry here overrides the points from
     /// `suites`.
     pub tests: BTreeMap<String, f64>,
-    /// Whether the course has turned off the rule that a safety violation always costs points.
+    /// Whether the course has turned off the rules that a safety violation always costs points, and
+    /// that a failed test without points costs points.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub skips_deductions: bool,
 }
@@ -97,8 +98,8 @@ pub struct Scheme {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Score {
-    /// The points that were earned. The number is negative for a test without points in which a
-    /// safety violation costs points.
+    /// The points that were earned. The number is negative for a test without points whose failure
+    /// costs points.
     #[cfg_attr(test, schemars(with = "serde_json::Number"))]
     pub points: f64,
     /// The maximum possible points.
@@ -181,7 +182,7 @@ impl Scheme {
         let score = self.score(&counts).rounded();
         let flaky = self.flaky;
         report.score = Some(Marks { score, flaky, partial: false, adjusted: None });
-        self.note_hidden_cost(report);
+        self.note_hidden_costs(report);
     }
 
     /// Returns messages that explain why passed tests did not earn their full points, and why tests
@@ -206,7 +207,7 @@ impl Scheme {
     }
 
     /// Computes the score of one test of `suite`. The points are negative if the test has no points
-    /// of its own, and a safety violation in it costs points.
+    /// of its own, and its failure costs points.
     pub fn test(&self, suite: &SuiteCounts, test: &TestCounts) -> Score {
         let score = self.score_without_deduction(suite, test);
         Score { points: score.points - self.deduction(suite, test), ..score }
@@ -248,7 +249,7 @@ impl Flaky {
     /// Planned runs that were not executed count as failed, and excused runs count as passed. Runs
     /// that neither passed nor failed, such as toolkit errors, are ignored. If fewer runs were
     /// requested than `AtLeast` requires, all runs must pass.
-    fn earned_fraction(self, test: &TestCounts) -> f64 {
+    pub(crate) fn earned_fraction(self, test: &TestCounts) -> f64 {
         let requested = test.planned.saturating_add(test.excused);
         let graded_runs = requested.saturating_sub(test.errors);
         let passed = test.passed().saturating_add(test.excused);

@@ -235,7 +235,9 @@ impl Aggregate {
             None => self.tests[&test.id].report(test, clock, is_common).clear_run_data_if_unbuilt(),
         };
         let verdict = if suite.implemented { report.verdict } else { TestVerdict::NotImplemented };
-        TestReport { verdict, deducts_for_violations: suite.deducts_for_violations, ..report }
+        let deducts_for_violations = suite.deducts_for_violations;
+        let deducts_for_failures = deducts_for_violations && test.points == 0;
+        TestReport { verdict, deducts_for_violations, deducts_for_failures, ..report }
     }
 
     /// Returns whether most passing runs of `test` violate `property`. If the test has no passing

@@ -27,6 +27,10 @@ pub struct TestReport {
     /// that rule off. If the test has no points, its score is then negative.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deducts_for_violations: bool,
+    /// Whether this test has no points, but any failure in it costs points, unless the course has
+    /// turned that rule off. The test's score is then negative.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deducts_for_failures: bool,
     /// Whether violations of Raft's safety would fail this test, but the checkers could not follow
     /// the submission's Raft. This is set only for a lab in Go.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -142,6 +146,7 @@ impl TestReport {
             description: test.description.clone(),
             points: test.points,
             deducts_for_violations: false,
+            deducts_for_failures: false,
             has_unchecked_raft: false,
             limits: test.limits,
             verdict: TestVerdict::Undetermined,

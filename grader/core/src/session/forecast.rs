@@ -294,7 +294,7 @@ impl<'a> Forecast<'a> {
             let Some(iteration) = suspected_hangs.iter().min() else { continue };
             let note = format!(
                 "a run of {id} may hang. When time ran out, it had taken far longer than the \
-                 test's other runs, so the score treats it as failed. To check, run `grader run \
+                 test's other runs, so it does not count as passed. To check, run `grader run \
                  {id} --count {} --seed {}`",
                 iteration + 1,
                 self.session.seed
