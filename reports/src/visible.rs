@@ -33,8 +33,8 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     if let Some(marks) = &mut marks {
         let scores = suites.iter().flat_map(|suite| &suite.tests).filter_map(|test| test.score);
         let sum: Score = scores.sum();
-        // The sum can be negative. A safety violation in a visible test can deduct points that were
-        // earned in hidden tests.
+        // The sum can be negative. A failure in a visible test can deduct points that were earned
+        // in hidden tests.
         marks.score = Score { points: sum.points.max(0.0), ..sum }.rounded();
         marks.partial = true;
         if let Some(adjusted) = &mut marks.adjusted {

@@ -153,8 +153,8 @@ pub struct Suite {
     /// Whether the suite's tests start the submission's processes themselves, as the MapReduce
     /// tests do. If so, the submission's code runs only in those processes.
     pub processes: bool,
-    /// Whether a safety violation always costs points in this suite, even in a test without points.
-    /// The toolkit's own suites use this.
+    /// Whether a safety violation always costs points in this suite, and so does any failure of a
+    /// test without points. The toolkit's own suites use this.
     #[doc(hidden)]
     pub deducts_for_violations: bool,
     /// The limits that the suite's tests use. A course can override the listed limits in

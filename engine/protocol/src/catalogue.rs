@@ -73,7 +73,8 @@ pub struct SuiteInfo {
     /// Whether the submission's servers run in separate processes when a run is isolated.
     #[serde(default, skip_serializing_if = "is_false")]
     pub nodes: bool,
-    /// Whether a safety violation always costs points in this suite, even in a test without points.
+    /// Whether a safety violation always costs points in this suite, and so does any failure of a
+    /// test without points.
     #[serde(default, skip_serializing_if = "is_false")]
     pub deducts_for_violations: bool,
     /// The kind of the contract that the suite tests, or `None` if the suite tests the toolkit

@@ -122,8 +122,9 @@ pub struct PointSettings {
     /// submission's messages. With `warn` (default), the test still gives its points. With
     /// `withhold`, the test gives no points.
     pub unobserved: Option<Unobserved>,
-    /// Whether a safety violation in `raft-plus`, `snapshots` or `kv` always costs points, even in
-    /// a test without points. Default: `true`.
+    /// Whether a failed test without points costs points in `raft-plus`, `snapshots`, `kv` and
+    /// `mapreduce-plus`, and whether a safety violation in these suites always costs points.
+    /// Default: `true`.
     pub deduct_for_violations: Option<bool>,
     /// The maximum score of the lab in `grader class`. Set it above the points of the tests if a
     /// part of the lab is graded by hand, and below them if some tests give extra credit. Default:
