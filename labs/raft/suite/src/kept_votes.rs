@@ -28,6 +28,7 @@ const STALE_ENTRIES: usize = MISSED_COMMANDS + 3;
 /// Number of the voter's replies that reach the leader one at a time. Most leaders have repaired
 /// the voter's log before the last reply.
 const REPAIR_STEPS: usize = 4;
+const ELECTION_METHODS: [&str; 2] = [REQUEST_VOTE, PRE_VOTE];
 
 /// The fields that the tests with the workload [`kept_votes`] have in common.
 pub(crate) const TEST: Test = Test {
@@ -64,11 +65,10 @@ enum VoterState {
     AskingForPreVotes,
 }
 
-/// A term in which `voter` has elected `leader`, and has not seen the requests of a rival.
+/// A term in which `voter` has elected a leader, and has not seen the requests of a rival.
 struct Election<'a> {
     cluster: &'a Cluster,
     voter: ServerId,
-    leader: ServerId,
     rival_requests: VoteRequests,
 }
 
@@ -101,7 +101,7 @@ fn run_round(cluster: &Cluster, log: VoterLog, restarts: bool) -> Result<bool> {
 
     cluster.step(2);
     let leader = cluster.one_leader()?;
-    let mut withheld = withhold_leader_requests(cluster, leader, voter);
+    let mut withheld = withhold_leader_requests(cluster, voter);
     let Some(election) = Election::arrange(cluster, voter, leader)? else {
         withheld.discard();
         return Ok(false);
@@ -144,10 +144,9 @@ fn leave_voter_behind(cluster: &Cluster, log: VoterLog) -> Result<ServerId> {
     Ok(voter)
 }
 
-/// Holds back all requests from `leader` to `voter`, except for those of an election.
-fn withhold_leader_requests(cluster: &Cluster, leader: ServerId, voter: ServerId) -> Hold {
-    let requests = Messages::requests().from(leader).to(voter);
-    cluster.hold(requests.except_methods(&[REQUEST_VOTE, PRE_VOTE]))
+/// Holds back the leader's requests to `voter`, even if another server forwards them.
+fn withhold_leader_requests(cluster: &Cluster, voter: ServerId) -> Hold {
+    cluster.hold(Messages::requests().to(voter).except_methods(&ELECTION_METHODS))
 }
 
 /// Returns the voter's state for each request of the leader, and whether the leader gets the reply.
@@ -198,7 +197,7 @@ impl<'a> Election<'a> {
         let has_won = wait_until(2 * SHORT_WAIT, || cluster.state(leader) == Some((term, true)));
         // The rival now follows the leader, because some leaders step down without a majority.
         cluster.restart(rival)?;
-        Ok(has_won.then_some(Self { cluster, voter, leader, rival_requests }))
+        Ok(has_won.then_some(Self { cluster, voter, rival_requests }))
     }
 
     /// Puts the voter into `state`, and ends the hold `withheld` until the voter has answered the
@@ -209,7 +208,7 @@ impl<'a> Election<'a> {
         state: VoterState,
         is_reply_delivered: bool,
     ) -> Result<Hold> {
-        let &Self { cluster, voter, leader, .. } = self;
+        let &Self { cluster, voter, .. } = self;
         let pre_votes = cluster.hold(Messages::replies().to(voter));
         match state {
             VoterState::Following => {}
@@ -225,10 +224,11 @@ impl<'a> Election<'a> {
         }
         self.deliver_rival_requests();
 
-        let replies = cluster.hold(Messages::replies().from(voter).to(leader));
+        let replies =
+            cluster.hold(Messages::replies().from(voter).except_methods(&ELECTION_METHODS));
         withheld.discard();
         replies.wait_for(1, election_time());
-        let withheld = withhold_leader_requests(cluster, leader, voter);
+        let withheld = withhold_leader_requests(cluster, voter);
         pre_votes.release();
         self.deliver_rival_requests();
         if is_reply_delivered {
