@@ -237,7 +237,7 @@ impl Aggregate {
         let verdict = if suite.implemented { report.verdict } else { TestVerdict::NotImplemented };
         let deducts_for_violations = suite.deducts_for_violations;
         let deducts_for_failures = deducts_for_violations && test.points == 0;
-        TestReport { verdict, deducts_for_violations, deducts_for_failures, ..report }
+        TestReport { deducts_for_violations, deducts_for_failures, verdict, ..report }
     }
 
     /// Returns whether most passing runs of `test` violate `property`. If the test has no passing

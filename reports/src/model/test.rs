@@ -14,6 +14,7 @@ use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 /// The results of all runs of one test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct TestReport {
     /// Full ID of the test, including the suite, for example `part2/consensus-no-failure`.
     pub id: String,

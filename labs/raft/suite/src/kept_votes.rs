@@ -232,9 +232,9 @@ impl<'a> Election<'a> {
         pre_votes.release();
         self.deliver_rival_requests();
         if is_reply_delivered {
-            replies.release()
+            replies.release();
         } else {
-            replies.discard()
+            replies.discard();
         }
         Ok(withheld)
     }
