@@ -57,6 +57,9 @@ pub struct TestCounts {
     /// [`TestReport::deducts_for_violations`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_costly_violation: bool,
+    /// See [`TestReport::deducts_for_failures`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deducts_for_failures: bool,
     /// See [`TestReport::has_unchecked_raft`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_unchecked_raft: bool,
@@ -116,6 +119,7 @@ impl From<&TestReport> for TestCounts {
             replaced: if test.is_overruled() { 0 } else { test.replaced_runs },
             unsafe_runs: test.uncharged_unsafe_runs(),
             has_costly_violation: test.has_costly_violation(),
+            deducts_for_failures: test.deducts_for_failures,
             has_unchecked_raft: test.has_unchecked_raft,
         }
     }
