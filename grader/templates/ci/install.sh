@@ -171,7 +171,8 @@ if $is_new; then
     echo 'module check' >"$scratch/check/go.mod"
     echo 'package check' >"$scratch/check/check.go"
     echo 'package check; import "testing"; func TestGo(*testing.T) {}' >"$scratch/check/a_test.go"
-    "$grader" run --quiet --submission "$scratch/check" --history "$scratch/history"
+    "$grader" run --quiet --config /dev/null --history "$scratch/history" \
+        --submission "$scratch/check" --tests "$scratch/check"
 fi
 {% endif %}
 echo "$mark" >"$toolkit/installed"

@@ -244,6 +244,7 @@ fn no_output_of_a_ci_job_shows_a_hidden_test_unless_the_course_asks() {
     assert!(!mentions_hidden_test(&run, 100));
     assert!(!mentions_hidden_test("show -v", 0));
     assert!(!mentions_hidden_test("list", 0));
+    assert!(!mentions_hidden_test("run --rerun-failed", 2));
     assert!(!mentions_hidden_test("run broken --seed 1 --shard 1/2", 2));
     assert!(!mentions_hidden_test("report r.json --gradescope g.json", 2));
     assert!(mentions_hidden_test(&format!("{run} --show-hidden"), 100));

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::setup::{validated_grading_files, warn_of_autograders};
+use super::setup::validated_grading_files;
 use crate::build::artifacts::BuildFor;
 use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::build::packaged;
@@ -82,7 +82,6 @@ pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     if let Some(note) = installer.hidden_tests.omission_note().filter(|_| has_workflow) {
         terminal::tell(&format!("note: {note}\n"));
     }
-    warn_of_autograders(&path, &services, base);
 
     print_first_steps(&draft, &path, base)?;
     Ok(PASSED)

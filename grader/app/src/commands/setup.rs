@@ -92,31 +92,20 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     }
     Screen::Stdout.print(&text)?;
     if let Some((file, test)) = installer.hidden_tests.find_leak(&path) {
-        terminal::warn(&format!(
+        return Err(Stop::usage(format!(
             "`{}` still contains the hidden test `{test}`. Remove the test before you give this \
              folder to students",
             path.join(file).display()
-        ));
-    } else if let Some((file, test)) = earlier_leak {
+        )));
+    }
+    if let Some((file, test)) = earlier_leak {
         terminal::warn(&format!(
             "`{}` contained the hidden test `{test}` before this update. If you committed that \
              file, the test is still visible in the git history",
             path.join(file).display()
         ));
     }
-    warn_of_autograders(&path, &services, base);
     Ok(PASSED)
-}
-
-/// Prints a warning if a platform publishes the hidden tests of an autograder in `folder`.
-pub(super) fn warn_of_autograders(folder: &Path, services: &[CiService], base: &BaseConfig) {
-    if services.contains(&CiService::Classroom50) && !base.hidden_tests.is_empty() {
-        terminal::warn(&format!(
-            "`{}` contains your hidden tests, and Classroom 50 publishes the files of an \
-             autograder. To keep a test secret, run that test only with `grader class`",
-            folder.join("classroom50").display()
-        ));
-    }
 }
 
 /// Returns the course's files that `services` need in order to grade `project`.
@@ -128,6 +117,16 @@ pub(super) fn validated_grading_files(
     services: &[CiService],
     base: &BaseConfig,
 ) -> Result<Vec<File>> {
+    let has_own_tests =
+        project.kind == ProjectKind::GoCourse || base.settings.build.has_course_definitions();
+    let has_secrets = has_own_tests && !base.hidden_tests.is_empty() && !base.shows_hidden;
+    if services.contains(&CiService::Classroom50) && has_secrets {
+        return Err(Stop::usage(
+            "Classroom 50 lets students read the files of an autograder, which would contain your \
+             hidden tests. To keep a test secret, run it only with `grader class`. If only its \
+             result must stay hidden, add `--show-hidden`",
+        ));
+    }
     let platform = Platform::strictest(services, &base.settings);
     if project.kind == ProjectKind::GoCourse && platform.is_some() {
         let tests = base.settings.go.tests.as_deref().ok_or_else(|| {

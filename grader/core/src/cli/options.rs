@@ -46,7 +46,8 @@ pub struct GlobalArgs {
     /// Show hidden tests even in a CI job
     ///
     /// In a CI job, the log and the reports leave out the course's hidden tests. Use this option if
-    /// only the course staff can read the job.
+    /// only the course staff can read the job. It also allows hidden tests in an autograder for
+    /// Classroom 50, whose files are public.
     #[arg(long, global = true, env = "GRADER_SHOW_HIDDEN", hide_env_values = true)]
     #[arg(value_parser = BoolishValueParser::new())]
     pub show_hidden: bool,

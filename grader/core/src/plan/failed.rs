@@ -38,6 +38,12 @@ pub(super) fn plan_rerun(
         )));
     };
     let report = store.read_report(&latest)?;
+    if report.omits_hidden_tests {
+        return Err(Stop::usage(
+            "cannot rerun the failed tests, because the latest session ran in a CI job, and its \
+             hidden tests were not stored. Run the command again without `--rerun-failed`",
+        ));
+    }
     let not_passed = || report.tests().filter(|test| test.verdict != TestVerdict::Pass);
     let rerun_ids: BTreeSet<String> = not_passed().map(|test| test.id.clone()).collect();
     if rerun_ids.is_empty() {

@@ -67,7 +67,7 @@ pub struct BaseConfig {
     /// other machines, where the paths of this machine do not exist.
     pub has_remote_readers: bool,
     /// Whether hidden tests are shown even in a CI job.
-    pub(crate) shows_hidden: bool,
+    pub shows_hidden: bool,
     /// Patterns for the tests that are hidden from students, permanently or for a time.
     pub hidden_tests: scoring::TestPatterns,
     /// The options that specify the submission as the user gave it, if the submission was unpacked
