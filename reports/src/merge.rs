@@ -149,6 +149,7 @@ fn session_terms(session: &Session) -> Terms {
 fn plan_terms(plan: &Plan) -> Terms {
     let mut terms = plan.made_with.clone();
     terms.insert("the number of runs".to_owned(), plan.count.to_string());
+    terms.insert("the number of hidden tests".to_owned(), plan.hidden.len().to_string());
     terms
 }
 

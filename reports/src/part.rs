@@ -62,6 +62,13 @@ pub struct Plan {
     /// The inputs that the runs depend on, such as the submission's sources and the toolkit. The
     /// key is the name of the input.
     pub made_with: BTreeMap<String, String>,
+    /// The full IDs of the selected tests that the course hides from students.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hidden: Vec<String>,
+    /// A hash of the tests and limits in the course's settings. `None` in a file from before
+    /// version 2.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<String>,
 }
 
 /// A line of a part file after the head and the plan.

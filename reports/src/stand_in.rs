@@ -20,7 +20,7 @@ impl Report {
         let details = details.lines().map(str::to_owned).collect();
         let failure = Failure { details, ..Failure::new(FailureKind::Check, message) };
         let description = "The submission must build and start. No other test was run.";
-        let suite = suite(BUILD_TEST, "Building the submission", description, failure);
+        let suite = suite(BUILD_TEST, "Building the submission", description, Some(failure));
         let mut report = Aggregate::new(Vec::new(), 1).report(session, Duration::ZERO, false);
         report.totals.add_test(&suite.tests[0]);
         report.suites.push(suite);
@@ -33,15 +33,15 @@ impl Report {
     }
 }
 
-/// Returns a suite that says only that not all hidden tests passed.
-pub(crate) fn for_hidden_tests() -> SuiteReport {
+/// Returns a suite that says only whether all hidden tests passed.
+pub(crate) fn for_hidden_tests(is_passed: bool) -> SuiteReport {
     let message = "at least one hidden test did not pass. The course does not show these tests";
-    let failure = Failure::new(FailureKind::Check, message);
+    let failure = (!is_passed).then(|| Failure::new(FailureKind::Check, message));
     suite("hidden/tests", "Hidden tests", "All hidden tests must pass.", failure)
 }
 
-/// Returns a suite with a single test, which has the full ID `id` and has failed.
-fn suite(id: &str, title: &str, description: &str, failure: Failure) -> SuiteReport {
+/// Returns a suite with a single test, which has the full ID `id`.
+fn suite(id: &str, title: &str, description: &str, failure: Option<Failure>) -> SuiteReport {
     let test = TestInfo {
         id: id.to_owned(),
         course_name: String::new(),
@@ -50,7 +50,7 @@ fn suite(id: &str, title: &str, description: &str, failure: Failure) -> SuiteRep
         points: 0,
         limits: Limits::default(),
     };
-    let check = SourceCheck { test: id.to_owned(), failure: Some(failure), replay: String::new() };
+    let check = SourceCheck { test: id.to_owned(), failure, replay: String::new() };
     SuiteReport {
         id: id.split('/').next().unwrap_or(id).to_owned(),
         title: title.to_owned(),

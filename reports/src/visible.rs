@@ -55,16 +55,17 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
 
 /// Returns the version of `report` for a CI job that students can read. The hidden tests are
 /// removed. If one of them did not pass, a failed test without details takes their place, so that
-/// the report does not look like a pass.
+/// the report does not look like a pass. If all tests are hidden and passed, that test passes.
 #[must_use]
 pub fn for_public_job(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     let mut visible_report = without(report, &hidden);
     let has_failed = |test: &TestReport| test.failed > 0 || test.is_absent();
     let looks_passed = !report.interrupted && visible_report.tests().all(TestReport::is_passed);
+    let is_passed = report.verdict() == TestVerdict::Pass;
     if report.tests().any(|test| hidden(&test.id) && has_failed(test))
-        || (looks_passed && report.verdict() != TestVerdict::Pass)
+        || (looks_passed && (!is_passed || visible_report.suites.is_empty()))
     {
-        let suite = stand_in::for_hidden_tests();
+        let suite = stand_in::for_hidden_tests(is_passed);
         visible_report.totals.add_test(&suite.tests[0]);
         visible_report.suites.push(suite);
     }

@@ -29,7 +29,14 @@ fn part_header(shard: Shard) -> Head {
 
 fn plan(count: u64) -> Plan {
     let made_with = BTreeMap::from([("the toolkit".to_owned(), "1".to_owned())]);
-    Plan { suites: vec![part2_suite(TEST_COUNT)], count, is_named: false, made_with }
+    Plan {
+        suites: vec![part2_suite(TEST_COUNT)],
+        count,
+        is_named: true,
+        made_with,
+        hidden: Vec::new(),
+        settings: None,
+    }
 }
 
 /// Returns a run of `test` in `iteration`. `ending` selects a failed check (0), a panic (1), a

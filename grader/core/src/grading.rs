@@ -149,13 +149,16 @@ impl<'a> Grading<'a> {
     }
 
     /// Returns the plan of the whole session, which covers the runs of all shards.
-    pub fn plan_for_all_shards(&self) -> part::Plan {
-        part::Plan {
+    pub fn plan_for_all_shards(&self, base: &BaseConfig) -> Result<part::Plan> {
+        let ids = self.suites.iter().flat_map(|suite| &suite.tests).map(|test| &test.id);
+        Ok(part::Plan {
+            hidden: ids.filter(|id| base.hidden_tests.is_match(id)).cloned().collect(),
+            settings: Some(crate::build::settings_hash(&base.settings)?.unwrap_or_default()),
             suites: self.suites.clone(),
             count: self.plan.count,
             is_named: true,
             made_with: crate::build::run_inputs(self.harness, self.source),
-        }
+        })
     }
 
     /// Creates the `Session`, which describes all runs to execute.

@@ -57,6 +57,9 @@ fn run_never_writes_through_a_link_in_the_submission() {
     dir.grader("run steady --html report.html --junit report.xml").assert().success();
     assert!(read(&dir.path("report.html")).starts_with("<!doctype html>"));
 
+    symlink(outside.path("new"), dir.path("part-1-of-2.jsonl")).expect("a link");
+    dir.grader("run steady --seed 1 --shard 1/2").assert().success();
+
     symlink(outside.root(), dir.path("out")).expect("a link");
     fs::create_dir(dir.path("logs")).expect("a folder");
     symlink(outside.path("notes"), dir.path("logs/broken.fails-1.log")).expect("a link");

@@ -244,8 +244,63 @@ fn no_output_of_a_ci_job_shows_a_hidden_test_unless_the_course_asks() {
     assert!(!mentions_hidden_test(&run, 100));
     assert!(!mentions_hidden_test("show -v", 0));
     assert!(!mentions_hidden_test("list", 0));
+    for mistake in ["run --suite broken --test xyz", "run broken/failz", "list TestFailz"] {
+        assert!(!mentions_hidden_test(mistake, 4), "{mistake}");
+    }
     assert!(!mentions_hidden_test("run --rerun-failed", 2));
     assert!(!mentions_hidden_test("run broken --seed 1 --shard 1/2", 2));
     assert!(!mentions_hidden_test("report r.json --gradescope g.json", 2));
     assert!(mentions_hidden_test(&format!("{run} --show-hidden"), 100));
+}
+
+#[test]
+fn merge_does_not_find_the_files_of_an_earlier_job_after_its_shards_have_failed() {
+    let dir = TestDir::new();
+    let run_shards = |options: &str, code| {
+        for shard in ["1/2", "2/2"] {
+            let line = format!("run steady --seed 1 --shard {shard} {options}");
+            dir.grader(&line).assert().code(code);
+        }
+    };
+    let merge = "merge part-1-of-2.jsonl part-2-of-2.jsonl";
+    run_shards("", 0);
+    run_shards("--no-run", 0);
+    dir.grader(merge).assert().success();
+    run_shards("--config missing.toml", 2);
+    dir.grader(merge).assert().code(96);
+    run_shards("--count 2", 0);
+    assert_eq!(dir.report(merge, 0)["totals"]["runs"], 4);
+}
+
+#[test]
+fn merge_keeps_the_hidden_tests_of_its_shards_and_refuses_other_limits() {
+    let dir = TestDir::new();
+    dir.write("course.toml", "hidden = ['/second$']\n");
+    dir.write("limits.toml", "[limits]\nrpc-limit = 5\n");
+    dir.grader("run steady --seed 1 --shard 1/1 --config course.toml").assert().success();
+    dir.grader("merge part-1-of-1.jsonl --csv r.csv").env("CI", "true").assert().success();
+    let rows = read(&dir.path("r.csv"));
+    assert!(rows.contains("first") && !rows.contains("second"), "{rows}");
+    dir.grader("merge part-1-of-1.jsonl --config limits.toml").assert().code(2);
+}
+
+#[test]
+fn ci_job_with_only_hidden_tests_reports_that_they_passed() {
+    let dir = TestDir::new();
+    dir.write("course.toml", "hidden = ['^steady/']\n");
+    dir.grader("run steady --config course.toml --tap r.tap").env("CI", "true").assert().success();
+    assert!(read(&dir.path("r.tap")).ends_with("\nok 1 - hidden/tests\n"));
+}
+
+#[test]
+fn mistyped_command_removes_old_reports_but_no_other_files() {
+    let dir = TestDir::new();
+    let options = format!("{REPORTS} --gradescope g.json");
+    dir.grader(&format!("run steady {options}")).assert().success();
+    dir.grader(&format!("rnu steady {options}")).assert().code(2);
+    assert_reports(&dir, Reports::Absent, "a mistyped command");
+    assert!(!dir.path("g.json").exists());
+    let roster = dir.write("roster.csv", "name,id\n");
+    dir.grader("run --cuont 1 --csv roster.csv").assert().code(2);
+    assert_eq!(read(&roster), "name,id\n");
 }

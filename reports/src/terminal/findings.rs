@@ -288,6 +288,7 @@ impl Page {
     /// Prints the replay `command`, if there is one. The first command on the page that needs an
     /// explanation is followed by a note.
     pub(super) fn replay_command(&mut self, indent: usize, command: Option<&str>) {
+        let command = command.filter(|command| !command.is_empty());
         self.labelled_verbatim(indent, "replay", TextStyle::Command, command);
         if let Some(note) = command.and_then(crate::replay::options_note)
             && !std::mem::replace(&mut self.has_replay_note, true)

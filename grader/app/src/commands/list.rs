@@ -35,6 +35,7 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
     let selection = Selection {
         names: args.names,
         coverage: Coverage::Everything,
+        unmentioned: base.hides_tests().then(|| base.hidden_tests.clone()).unwrap_or_default(),
         ..Selection::new(args.suites, None)?
     };
     let interrupt = &Interrupt::listen()?;
@@ -57,13 +58,8 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
         None => course_catalogue(&args.submission, base, interrupt)?,
     };
     check(&catalogue)?;
-    let mut suites = selection.apply(&catalogue)?;
-    if base.hides_tests() {
-        suites.retain_mut(|suite| {
-            suite.tests.retain(|test| !base.hidden_tests.is_match(&test.id));
-            !suite.tests.is_empty()
-        });
-    }
+    let catalogue = Catalogue { suites: selection.apply(&catalogue)?, ..catalogue };
+    let suites = selection.mentionable_suites(&catalogue);
     let suites = suites.into_iter().map(|suite| limits.apply_to_suite(suite));
     let catalogue = Catalogue { suites: suites.collect(), ..catalogue };
     let text = if args.json {

@@ -2,9 +2,10 @@
 
 use reports::Shard;
 use reports::merge::{Merged, Parts};
-use reports::part::PartError;
+use reports::part::{PartError, Plan};
 
 use super::{report, run};
+use crate::build;
 use crate::cli::MergeArgs;
 use crate::exit::{Result, SETUP, Stop};
 use crate::outputs::Outputs;
@@ -31,6 +32,9 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     let parts = if non_empty_parts.is_empty() { &args.parts } else { &non_empty_parts };
     let (first, others) = parts.split_first().expect("a part is required");
     let parts = Parts::open(first, others).map_err(setup_error)?;
+    check_settings(parts.plan(), base)?;
+    let mut scoring = ScoringRules::new(&base.settings)?;
+    scoring.hide(&parts.plan().hidden);
     let mut missing = parts.missing();
     let Merged { report, unfinished } = parts.merge().map_err(setup_error)?;
     missing.extend(unfinished);
@@ -38,7 +42,6 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     if !missing.is_empty() && !args.accept_missing {
         return Err(Stop::new(SETUP, missing_shards_message(&missing)));
     }
-    let scoring = ScoringRules::new(&base.settings)?;
     let report = report::with_points(&report, &outputs, &scoring, args.accept_missing)?;
     let shown = outputs.visible(&report, &scoring);
     let text = outputs.screen().render(&shown, base.detail);
@@ -49,6 +52,17 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     }
     write_result.and(print_result)?;
     Ok(run::report_exit_code(&report))
+}
+
+/// Returns an error if the settings define tests or limits that the shards of `plan` did not use.
+fn check_settings(plan: &Plan, base: &BaseConfig) -> Result<()> {
+    match (&plan.settings, build::settings_hash(&base.settings)?) {
+        (Some(used), Some(current)) if *used != current => Err(Stop::usage(
+            "the shards did not use the tests and limits of this settings file, and `grader merge` \
+             cannot apply them afterwards. Run the shards again with the same `--config`",
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Returns the error message that lists the missing or unfinished `shards`, which the user must

@@ -43,6 +43,7 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     let discovered = allowed_implicit_settings(&cli.command);
     destinations::clear(&cli.paths, discovered)?;
     match &cli.command {
+        Command::Run(args) => run::shard_file::set_aside(args)?,
         Command::Completions(args) => return shell::print_completions(args),
         Command::Man(args) => return shell::write_man_pages(args),
         Command::Linearizable(args) => return linearizable::check_history_file(args),

@@ -2,12 +2,12 @@
 
 mod harness;
 pub(super) mod publish;
+pub(super) mod shard_file;
 mod time_limit;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Instant;
 
-use reports::part::{self, Head, Part};
 use reports::remarks::Subject;
 use reports::{Report, TestVerdict, Writer};
 use runner::fork_server::ForkServers;
@@ -28,7 +28,6 @@ use crate::progress::ProgressReporter;
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::LogFolder;
 use crate::session::metadata;
-use crate::session::part::PartFile;
 use crate::session::queue::RunOrder;
 use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
 use crate::session::timelines;
@@ -144,7 +143,7 @@ impl RunCommand<'_> {
         let session_info = grading.session_info(&logs, base);
         let part = match &plan.part_file {
             None => None,
-            Some(path) => match create_shard_file(path, &grading, &session_info)? {
+            Some(path) => match shard_file::create(path, &grading, &session_info, base)? {
                 None => return Ok(exit::PASSED),
                 part => part,
             },
@@ -300,45 +299,6 @@ impl RunCommand<'_> {
             None => report_exit_code(report),
         }
     }
-}
-
-/// Creates the result file of a shard at `path`. If the file already contains all runs of the
-/// shard, for example from an earlier attempt, prints a note and returns `None`.
-fn create_shard_file(
-    path: &Path,
-    grading: &Grading<'_>,
-    session_info: &reports::Session,
-) -> Result<Option<PartFile>> {
-    let shard = grading.plan.shard;
-    let plan = grading.plan_for_all_shards();
-    let has_content = path.metadata().is_ok_and(|file| file.len() > 0);
-    let existing_part = Part::open(path);
-    if let (true, Err(error)) = (has_content, &existing_part) {
-        return Err(Stop::usage(format!(
-            "{error}. Delete that file, or choose another file for this shard's results with \
-             `--part`"
-        )));
-    }
-    if let Ok((part, stored_plan)) = existing_part {
-        let is_same = |stored_plan| stored_plan == plan && part.session.seed == session_info.seed;
-        if part.shard != shard || !part.plan(&stored_plan).is_ok_and(is_same) {
-            let path = path.display();
-            return Err(Stop::usage(format!(
-                "`{path}` already contains the results of another shard or of a different command. \
-                 Delete the file, or choose another file with `--part`"
-            )));
-        }
-        if part.is_whole() {
-            let path = path.display();
-            terminal::tell(&format!(
-                "`{path}` already contains all results of shard {shard}. To run the shard again, \
-                 delete that file\n"
-            ));
-            return Ok(None);
-        }
-    }
-    let head = Head { schema: part::SCHEMA.to_owned(), shard, session: session_info.clone() };
-    PartFile::create(path, &head, &plan).map(Some)
 }
 
 /// Applies the `--no-tests` setting `action` to the error that no test was selected. Any other

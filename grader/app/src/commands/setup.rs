@@ -1,7 +1,6 @@
 //! Implements `grader setup`, which adds CI and autograder files to an existing project.
 
 use std::fmt::Write;
-use std::path::Path;
 
 use grader_course::grading_time::Platform;
 use protocol::harmless;

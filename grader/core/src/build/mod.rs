@@ -183,6 +183,14 @@ fn course_hash(settings: &BuildSettings) -> Result<Option<String>> {
     Ok(settings.has_course_definitions().then(|| cache::short_name(hash)))
 }
 
+/// Returns a hash of the tests and limits that `settings` define, or `None` if they define none.
+pub fn settings_hash(settings: &crate::settings::Settings) -> Result<Option<String>> {
+    let mut limits = crate::plan::limits::LimitRules::new(protocol::Limits::default(), settings);
+    limits.set_suite_time_limit(settings.suite_time_limit);
+    let text = course_hash(&settings.build)?.unwrap_or_default() + &limits.to_string();
+    Ok((!text.is_empty()).then(|| digest_by(|hash| backend::interface::add(hash, &text))))
+}
+
 /// Adds the exploration suite to `catalogue`. The grader itself generates the random scenarios of
 /// this suite.
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {

@@ -123,6 +123,14 @@ where
     if let Some(submission) = cli.command.submission() {
         SubmissionSources::from_matches(&sub_matches).resolve(submission)?;
     }
+    if let Command::Run(args) = &cli.command
+        && let Some((_, file)) = args.shard_file()
+    {
+        // A shard writes its file and its logs even if no option names them.
+        let logs = ("logs".to_owned(), file.with_extension("logs"));
+        cli.paths.outputs.extend(args.logs.is_none().then_some(logs));
+        cli.paths.outputs.extend(args.part.is_none().then(|| ("part".to_owned(), file)));
+    }
     if let Command::Cluster(args) = &mut cli.command {
         args.global = typed.global;
     }

@@ -16,6 +16,8 @@ const OTHER_OUTPUTS: [&str; 4] = ["log", "trace", "part", "logs"];
 pub struct CommandPaths {
     /// Name of the subcommand.
     pub command: String,
+    /// Whether the command line is invalid, so that the paths are only a guess.
+    pub is_guess: bool,
     /// The paths that the command writes, each after the name of its option.
     pub outputs: Vec<(String, PathBuf)>,
     /// The values of all other arguments, each after the name of its argument. Any of these values
@@ -41,15 +43,16 @@ impl CommandPaths {
     }
 
     /// Extracts the paths from an invalid command line of `grader run` or `grader merge`, so that
-    /// their old reports can be removed. Returns no paths for other commands.
+    /// their old reports can be removed. A missing or unknown command counts as `run`. Returns no
+    /// paths for other commands.
     pub fn from_invalid_line(words: &[OsString]) -> Self {
         let cli = Cli::command().ignore_errors(true);
-        let command = words.iter().skip(1).find(|word| cli.find_subcommand(word).is_some());
-        let Some(command) = command.filter(|command| *command == "run" || *command == "merge")
-        else {
+        let known = words.iter().skip(1).find_map(|word| cli.find_subcommand(word));
+        let command = known.map_or("run", clap::Command::get_name).to_owned();
+        if command != "run" && command != "merge" {
             return Self::default();
-        };
-        let mut valid_words = vec!["grader".into(), command.clone()];
+        }
+        let mut valid_words: Vec<OsString> = vec!["grader".into(), command.into()];
         let mut other_words = Vec::new();
         let mut words = words.iter().skip(1).peekable();
         while let Some(word) = words.next() {
@@ -69,7 +72,7 @@ impl CommandPaths {
         let matches = cli.try_get_matches_from(valid_words);
         let mut paths = matches.map_or_default(|matches| Self::from_matches(&matches));
         paths.inputs.extend(other_words);
-        paths
+        Self { is_guess: true, ..paths }
     }
 
     /// Returns the first value of the argument `name`, which must not be an output.

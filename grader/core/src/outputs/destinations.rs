@@ -14,13 +14,28 @@ use reports::writer::{self, WriteError};
 
 use crate::cli::CommandPaths;
 use crate::exit::{self, Result, Stop};
-use crate::files::current_folder;
+use crate::files::{self, current_folder};
 use crate::package::enclosing_submission;
 use crate::settings::{self, DiscoveredFiles};
 
 /// The extensions of source code, manifests and archives, separated by spaces.
 const WORK_EXTENSIONS: &str = "c cc cpp cs ex go gradle gz h hpp hs jar java js kt lock ml mod py \
                                rb rs scala sh sum swift tar tgz toml ts yaml yml zig zip";
+
+/// Every report contains one of these texts.
+const REPORT_MARKERS: [&str; 8] = [
+    "lab-report/",
+    "<header class=\"top verdict-",
+    "<testsuites ",
+    "| test | verdict |",
+    "submission,suite,test,",
+    "TAP version 13",
+    "\"stdout_visibility\"",
+    "\"max-score\"",
+];
+
+/// Maximum size of a file that is searched for [`REPORT_MARKERS`], in bytes.
+const MAX_REPORT_BYTES: u64 = 256 << 20;
 
 /// Checks the destinations of a command, and removes the old reports from them. `discovered`
 /// specifies which settings files may add destinations.
@@ -104,8 +119,11 @@ impl Destinations<'_> {
                 "the file contains {content}, which would be lost. Choose another file"
             )));
         }
-        // A shard continues from its own file, and checks that file itself.
-        if option == "part" { Ok(()) } else { writer::withdraw(path).map_err(write_failed) }
+        // A shard sets its old file aside instead.
+        if option == "part" || (self.paths.is_guess && !is_report(path)) {
+            return Ok(());
+        }
+        writer::withdraw(path).map_err(write_failed)
     }
 
     /// Returns a link in a submission that is one of the folders above `path`. If `is_folder` is
@@ -147,6 +165,12 @@ fn stored_results(option: &str, path: &Path) -> Option<&'static str> {
     } else {
         (option != "json").then_some("a JSON report")
     }
+}
+
+/// Returns whether the file at `path` looks like a report.
+fn is_report(path: &Path) -> bool {
+    let text = files::text(path, MAX_REPORT_BYTES, Links::Followed).unwrap_or_default();
+    REPORT_MARKERS.iter().any(|marker| text.contains(marker))
 }
 
 /// Returns whether the argument `input` refers to the file at `output`.

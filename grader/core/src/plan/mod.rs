@@ -367,6 +367,7 @@ impl RunPlan {
     ) -> Result<Self> {
         let settings = &base.settings;
         let is_own_code = isolation::is_own_code(&source, &args.submission, settings);
+        let part_file = args.shard_file().map(|(_, path)| path);
         args.tests.names = args.names;
         let no_run = args.tests.no_run;
         let shard = args.shard.validated_shard(args.tests.batch.seed.or(settings.seed))?;
@@ -377,6 +378,9 @@ impl RunPlan {
         };
         tests.shard = shard.unwrap_or(Shard::ALL);
         let scoring = ScoringRules::new(settings)?;
+        if base.hides_tests() {
+            tests.selection.unmentioned = base.hidden_tests.clone();
+        }
         tests.selection.is_other_language = source.package().is_none();
         tests.selection.coverage = if gives_points {
             Coverage::ForPoints
@@ -394,15 +398,11 @@ impl RunPlan {
             tests.environment.mark_trusted();
         }
         isolation::validate(tests.environment.isolation, &source)?;
-        let part_file = |shard: Shard| {
-            let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
-            absolute(&args.part.unwrap_or_else(default_name))
-        };
         Ok(Self {
             source,
             scoring,
             tests,
-            part_file: shard.map(part_file),
+            part_file,
             logs: args.logs.or_else(|| settings.logs.clone()),
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
             saves_history: !args.no_history.unwrap_or(settings.history.off),

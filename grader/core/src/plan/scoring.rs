@@ -84,6 +84,14 @@ impl ScoringRules {
         })
     }
 
+    /// Hides the tests with the full IDs `ids`, unless the settings already hide them in some way.
+    pub fn hide(&mut self, ids: &[String]) {
+        let visible = ids.iter().filter(|id| self.visibility(id) == Visibility::Visible);
+        let patterns = visible.map(|id| Regex::new(&format!("^{}$", regex_lite::escape(id))));
+        let patterns: Vec<Regex> = patterns.flatten().collect();
+        self.hidden_tests.0.extend(patterns);
+    }
+
     /// Returns an error if the course requires more passing runs of a test than the `count` runs
     /// that are planned.
     ///

@@ -6,6 +6,7 @@ use protocol::{Catalogue, SuiteInfo, SuiteKind, TestInfo};
 use regex_lite::Regex;
 use reports::remarks;
 
+use super::scoring::TestPatterns;
 use crate::exit::{NO_TESTS, Result, Stop};
 use crate::lab::{Lab, Labs, NETWORK_SUITE};
 use crate::suggest::hint;
@@ -32,6 +33,8 @@ pub struct Selection {
     /// Whether the submission is written in another language than Rust, so that it cannot implement
     /// every suite.
     pub is_other_language: bool,
+    /// The tests that error messages must not list or suggest, because the course hides them.
+    pub unmentioned: TestPatterns,
 }
 
 /// Specifies which matching suites are selected although the submission does not implement them.
@@ -323,9 +326,20 @@ impl Selection {
             .collect()
     }
 
+    /// Returns the suites and tests of `catalogue` that a message may mention.
+    pub fn mentionable_suites(&self, catalogue: &Catalogue) -> Vec<SuiteInfo> {
+        let mut suites = catalogue.suites.clone();
+        suites.retain_mut(|suite| {
+            suite.tests.retain(|test| !self.unmentioned.is_match(&test.id));
+            !suite.tests.is_empty()
+        });
+        suites
+    }
+
     /// Returns an error if `self.suites` contains a suite that does not exist.
     fn check_suites(&self, catalogue: &Catalogue) -> Result<()> {
-        let known_ids: Vec<&str> = catalogue.suites.iter().map(|suite| suite.id.as_str()).collect();
+        let suites = self.mentionable_suites(catalogue);
+        let known_ids: Vec<&str> = suites.iter().map(|suite| suite.id.as_str()).collect();
         let is_known = |name: &str| catalogue.suites.iter().any(|suite| is_suite_id(suite, name));
         match self.suites.iter().find(|name| !is_known(name)) {
             None => Ok(()),
@@ -339,12 +353,8 @@ impl Selection {
 
     /// Returns an error if `self.names` contains a name that matches no lab, suite or test.
     fn check_names(&self, catalogue: &Catalogue) -> Result<()> {
-        let suites = catalogue.suites.iter().map(|suite| suite.id.as_str());
-        let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
-        let tests = tests.flat_map(|test| [test.id.as_str(), test.course_name.as_str()]);
-        let known_names: Vec<&str> = suites.chain(tests).collect();
         let is_known = |name: &&String| {
-            known_names.iter().any(|known_name| contains_ignore_case(known_name, name))
+            all_names(&catalogue.suites).any(|known_name| contains_ignore_case(known_name, name))
                 || catalogue.suites.iter().any(|suite| belongs_to_lab(suite, name))
         };
         match self.names.iter().find(|name| !is_known(name)) {
@@ -361,7 +371,7 @@ impl Selection {
                 format!(
                     "no suite or test has `{unknown}` in its name{}. Run `grader list` to see all \
                      suites and tests",
-                    hint(unknown, known_names.iter().copied())
+                    hint(unknown, all_names(&self.mentionable_suites(catalogue)))
                 ),
             )),
         }
@@ -390,10 +400,9 @@ impl Selection {
 
     /// Builds the error for a selection that matches no test, with a hint on how to select tests.
     fn no_tests_error(&self, catalogue: &Catalogue) -> Stop {
-        let allowed_suites = catalogue
-            .suites
-            .iter()
-            .filter(|suite| self.suites.is_empty() || self.allows_suite(suite));
+        let suites = self.mentionable_suites(catalogue);
+        let allowed_suites =
+            suites.iter().filter(|suite| self.suites.is_empty() || self.allows_suite(suite));
         let tests: Vec<&TestInfo> = allowed_suites.flat_map(|suite| &suite.tests).collect();
         let Some(regex) = &self.test_pattern else {
             let message = match (self.names.as_slice(), self.only_ids.is_some()) {
@@ -427,6 +436,13 @@ impl Selection {
             ),
         )
     }
+}
+
+/// Returns the IDs of `suites`, and both names of each of their tests.
+fn all_names(suites: &[SuiteInfo]) -> impl Iterator<Item = &str> {
+    let tests = suites.iter().flat_map(|suite| &suite.tests);
+    let tests = tests.flat_map(|test| [test.id.as_str(), test.course_name.as_str()]);
+    suites.iter().map(|suite| suite.id.as_str()).chain(tests)
 }
 
 /// Splits a suite ID that starts with the name of its Go package into (lab, short suite name, full
@@ -520,7 +536,8 @@ const MAX_LISTED_TESTS: usize = 12;
 
 fn available_tests_hint(ids: &[&str]) -> String {
     match ids.len() {
-        0..=MAX_LISTED_TESTS => format!("The available tests are {}", ids.join(", ")),
+        1..=MAX_LISTED_TESTS => format!("The available tests are {}", ids.join(", ")),
+        0 => "Run `grader list` to see all tests".to_owned(),
         count => format!("Run `grader list` to see all {count} tests"),
     }
 }

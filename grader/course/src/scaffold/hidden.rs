@@ -33,7 +33,8 @@ pub struct HiddenTests {
     /// Maps each omitted folder of the setting `labs` to a hidden test that the folder contains or
     /// depends on.
     folders: BTreeMap<PathBuf, String>,
-    /// The IDs of the tests that are not hidden and that the setting `test` selects.
+    /// Regular expressions for the IDs of the tests that are not hidden and that the setting `test`
+    /// selects.
     visible_tests: Vec<String>,
 }
 
@@ -99,6 +100,7 @@ impl HiddenTests {
             self.ids.extend(is_suite_hidden.then(|| suite.id.clone()));
             self.course_tests
                 .extend(scenarios.into_iter().filter(|id| base.hidden_tests.is_match(id)).cloned());
+            let mut visible = Vec::new();
             for test in &suite.tests {
                 let is_selected = pattern.as_ref().is_none_or(|pattern| {
                     pattern.is_match(&test.id) || pattern.is_match(&test.course_name)
@@ -106,9 +108,13 @@ impl HiddenTests {
                 if is_suite_hidden || base.hidden_tests.is_match(&test.id) {
                     self.ids.insert(test.id.clone());
                 } else if is_selected && !self.ids.contains(&test.id) {
-                    self.visible_tests.push(test.id.clone());
+                    visible.push(regex_lite::escape(&test.id));
                 }
             }
+            if visible.len() == suite.tests.len() {
+                visible = vec![format!("{}/.*", regex_lite::escape(&suite.id))];
+            }
+            self.visible_tests.extend(visible);
         }
         Ok(())
     }
@@ -170,15 +176,12 @@ impl HiddenTests {
         settings.insert("suite".to_owned(), suites.to_vec().into());
         // The toolkit's built-in tests cannot be omitted from the files. If the course hides any of
         // them, a `test` pattern must keep them from running.
-        let is_run =
-            |id: &&String| id.split_once('/').is_some_and(|(suite, _)| suites.contains(&suite));
+        // The pattern covers all suites, because the course may add a suite to the workflow.
         let hides_built_in =
-            self.ids.iter().filter(is_run).any(|id| !self.course_tests.contains(id));
-        let visible: Vec<&str> =
-            self.visible_tests.iter().filter(is_run).map(String::as_str).collect();
-        if (had_pattern || hides_built_in) && !visible.is_empty() {
-            let visible: Vec<String> = visible.into_iter().map(regex_lite::escape).collect();
-            settings.insert("test".to_owned(), format!("^({})$", visible.join("|")).into());
+            self.ids.iter().any(|id| id.contains('/') && !self.course_tests.contains(id));
+        if (had_pattern || hides_built_in) && !self.visible_tests.is_empty() {
+            let pattern = format!("^({})$", self.visible_tests.join("|"));
+            settings.insert("test".to_owned(), pattern.into());
         }
     }
 
