@@ -91,18 +91,23 @@ impl Settings {
     /// Returns an error if a course's settings file belongs to the submission in `folder`, but is
     /// not the file in use.
     ///
-    /// If a course's file is in use, the files inside a submission do not matter. With
-    /// `gives_points`, no other file matters, because it may be a part of the student's upload.
+    /// If a course's file is in use, some files do not matter: those inside a submission, those in
+    /// the course's own labs, and those in a folder above the file in use. With `gives_points`, no
+    /// other file matters, because it may be a part of the student's upload.
     pub fn check_file_near(&self, folder: &Path, gives_points: bool) -> Result<()> {
         if self.file.as_ref().is_some_and(|file| file.is_explicit) {
             return Ok(());
         }
         let Some(nearby_file) = file_with_course_keys(folder) else { return Ok(()) };
-        let in_use = self.file.as_ref().map(|file| file.path.as_path());
-        let is_in_use =
-            in_use.is_some_and(|file| file.canonicalize().ok() == nearby_file.canonicalize().ok());
-        let is_overruled = in_use.is_some_and(|file| submission_of(file).is_none())
-            && (gives_points || submission_of(&nearby_file).is_some());
+        let in_use = self.file.as_ref().and_then(|file| file.path.canonicalize().ok());
+        let is_in_use = in_use.is_some() && in_use == nearby_file.canonicalize().ok();
+        let is_overruled =
+            in_use.filter(|file| submission_of(file).is_none()).is_some_and(|file| {
+                gives_points
+                    || submission_of(&nearby_file).is_some()
+                    || self.build.labs.iter().any(|lab| nearby_file.starts_with(lab))
+                    || nearby_file.parent().is_some_and(|folder| file.starts_with(folder))
+            });
         if is_in_use || is_overruled {
             return Ok(());
         }
