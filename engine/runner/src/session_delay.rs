@@ -28,7 +28,14 @@ const MIN_DELAY_FRACTION: f64 = 0.1;
 /// Measures how much a busy machine delays this process and its descendants. Measuring stops when
 /// this value and all its clones are dropped.
 #[derive(Clone, Debug)]
-pub struct DelayMeter(Arc<Mutex<Reading>>);
+pub struct DelayMeter(Arc<Mutex<Samples>>);
+
+/// The totals up to the latest sample, and the time of that sample.
+#[derive(Debug)]
+struct Samples {
+    totals: Reading,
+    last_time: Instant,
+}
 
 /// The totals that a [`DelayMeter`] has measured over a period of time.
 #[derive(Clone, Copy, Debug, Default)]
@@ -48,7 +55,8 @@ pub struct Reading {
 impl DelayMeter {
     /// Starts measuring. If no thread can be spawned, the readings stay zero.
     pub fn start() -> Self {
-        let totals = Arc::default();
+        let totals =
+            Arc::new(Mutex::new(Samples { totals: Reading::default(), last_time: stall::now() }));
         let weak_totals = Arc::downgrade(&totals);
         let sampler = thread::Builder::new().name("delay meter".into());
         let _ = sampler.spawn(move || sample_until_dropped(&weak_totals));
@@ -57,7 +65,14 @@ impl DelayMeter {
 
     /// Returns the totals since the meter was started.
     pub fn read(&self) -> Reading {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        let Samples { mut totals, last_time } =
+            *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // After a suspension, the caller may run before the thread that takes the samples.
+        let (elapsed, awake) = period_since(last_time);
+        if awake < elapsed {
+            totals.add(elapsed, awake, 0, Duration::ZERO);
+        }
+        totals
     }
 }
 
@@ -114,24 +129,28 @@ fn ratio(part: Duration, whole: Duration) -> f64 {
     if whole.is_zero() { 0.0 } else { part.div_duration_f64(whole).min(1.0) }
 }
 
-fn sample_until_dropped(totals: &Weak<Mutex<Reading>>) {
-    let mut last_time = stall::now();
+/// Returns the time since `start`, and the part of it in which this process was not suspended.
+fn period_since(start: Instant) -> (Duration, Duration) {
+    let awake = stall::elapsed(start);
+    let elapsed = start.elapsed();
+    // `stall::elapsed` also subtracts short pauses in which this process only waited for a CPU.
+    // Count the subtracted time as a suspension only if it is longer than a second.
+    let was_suspended = elapsed.saturating_sub(awake) > Duration::from_secs(1);
+    (elapsed, if was_suspended { awake } else { elapsed })
+}
+
+fn sample_until_dropped(samples: &Weak<Mutex<Samples>>) {
     let mut last_cpu = total_cpu(&process_tree());
     loop {
         thread::sleep(SAMPLE_INTERVAL);
         let (cores, cpu) = take_sample();
-        let awake = stall::elapsed(last_time);
-        let now = Instant::now();
-        let elapsed = now - last_time;
-        // `stall::elapsed` also subtracts short pauses in which this process only waited for a CPU.
-        // Count the subtracted time as a suspension only if it is longer than a second.
-        let awake =
-            if elapsed.saturating_sub(awake) > Duration::from_secs(1) { awake } else { elapsed };
-        let Some(totals) = totals.upgrade() else { return };
-        let mut totals = totals.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(samples) = samples.upgrade() else { return };
+        let mut samples = samples.lock().unwrap_or_else(PoisonError::into_inner);
+        let (elapsed, awake) = period_since(samples.last_time);
         // The total CPU time decreases if a process outlives its parent and leaves the tree.
-        totals.add(elapsed, awake, cores, cpu.saturating_sub(last_cpu));
-        (last_time, last_cpu) = (now, cpu);
+        samples.totals.add(elapsed, awake, cores, cpu.saturating_sub(last_cpu));
+        samples.last_time += elapsed;
+        last_cpu = cpu;
     }
 }
 

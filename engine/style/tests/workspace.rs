@@ -25,12 +25,13 @@ fn collect_sources(folder: &Path, root: &Path, sources: &mut Sources) {
 
 /// Paths in which code is deliberately missing: the starters and templates for `grader new`, and
 /// the tests of how missing code is graded.
-const INCOMPLETE_CODE_PATHS: [&str; 5] = [
+const INCOMPLETE_CODE_PATHS: [&str; 6] = [
     "/starter/",
     "grader/templates/",
     "testing/fixtures/src/unwritten/",
     "testing/fixtures/mistakes/",
     "engine/labrt/tests/verdicts.rs:",
+    "engine/harness/tests/runs/fixtures.rs:",
 ];
 
 fn is_intentional(finding: &str) -> bool {

@@ -71,7 +71,9 @@ fn settings_file_in_a_submission_cannot_disable_isolation() {
     let refused = grader_in_submission(&dir, "run --count 3").assert().code(2);
     let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
     assert!(stderr.contains("may not set `isolation`"), "{stderr}");
-    let named = grader(&dir, "run --count 3 -S mine");
+    grader(&dir, "run --count 3 -S mine").assert().code(2);
+    dir.write("grader.toml", "count = 3\n");
+    let named = grader(&dir, "run -S mine");
     assert_eq!(run_and_read_report(&dir, named, 0)["sandbox"]["isolation"], "full");
 
     dir.write("mine/grader.toml", "isolation = 'full'\n");
