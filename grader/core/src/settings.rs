@@ -184,8 +184,9 @@ impl Settings {
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
         let is_null = path == Path::new("/dev/null");
         let mut text = if is_null { String::new() } else { read_text(path, links)? };
-        let mut settings: Self =
-            parse(&text).map_err(|error| Stop::usage(format!("{display_path}{error:#}")))?;
+        // Students may read the log of a CI job, and the invalid line may define a hidden test.
+        let mut settings: Self = reading::parse_quoting(&text, !protocol::is_ci())
+            .map_err(|error| Stop::usage(format!("{display_path}{error:#}")))?;
         if let Some(package) = package {
             in_submission::check_allowed_keys(&text, path, package)?;
         }

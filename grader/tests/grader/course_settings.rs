@@ -51,6 +51,15 @@ fn limits_of_a_course_are_applied_or_stop_the_command() {
 }
 
 #[test]
+fn cluster_command_refuses_a_workflow_that_would_publish_hidden_tests() {
+    let dir = TestDir::new();
+    dir.write("course.toml", "hidden = ['^part2/']\n");
+    let line = "cluster github --shards 2 run --config course.toml";
+    dir.plain_grader(line).assert().code(2);
+    dir.plain_grader(&format!("{line} --show-hidden")).assert().success();
+}
+
+#[test]
 fn cluster_workflow_passes_on_the_settings_file_that_was_found() {
     let dir = TestDir::new();
     dir.write("grader.toml", STRICT);

@@ -117,7 +117,7 @@ fn looks_green(dir: &TestDir, file: &str) -> bool {
                 && report["interrupted"] == false
                 && groups.iter().all(|group| is_empty(&group["earliest_over"]))
         }
-        "r.html" => text.contains("<header class=\"top verdict-pass\""),
+        "r.html" => text.contains("top verdict-pass\"") || text.contains("all 2 tests passed"),
         "r.xml" => !text.contains("<failure") && !text.contains("<error"),
         "r.md" => text.lines().next().is_some_and(|heading| heading.ends_with(": ✅ 2 pass")),
         "r.csv" => text.lines().skip(1).all(|row| row.contains(",pass,")),
@@ -248,6 +248,9 @@ fn no_output_of_a_ci_job_shows_a_hidden_test_unless_the_course_asks() {
         assert!(!mentions_hidden_test(mistake, 4), "{mistake}");
     }
     assert!(!mentions_hidden_test("run --rerun-failed", 2));
+    dir.write("course.toml", "hiden = ['broken/fails']\n");
+    assert!(!mentions_hidden_test("list", 2));
+    dir.write("course.toml", "hidden = ['/fails$']\n");
     assert!(!mentions_hidden_test("run broken --seed 1 --shard 1/2", 2));
     assert!(!mentions_hidden_test("report r.json --gradescope g.json", 2));
     assert!(mentions_hidden_test(&format!("{run} --show-hidden"), 100));
@@ -267,6 +270,9 @@ fn merge_does_not_find_the_files_of_an_earlier_job_after_its_shards_have_failed(
     run_shards("--no-run", 0);
     dir.grader(merge).assert().success();
     run_shards("--config missing.toml", 2);
+    dir.grader(merge).assert().code(96);
+    run_shards("", 0);
+    run_shards("--cuont 2", 2);
     dir.grader(merge).assert().code(96);
     run_shards("--count 2", 0);
     assert_eq!(dir.report(merge, 0)["totals"]["runs"], 4);
@@ -300,6 +306,9 @@ fn mistyped_command_removes_old_reports_but_no_other_files() {
     dir.grader(&format!("rnu steady {options}")).assert().code(2);
     assert_reports(&dir, Reports::Absent, "a mistyped command");
     assert!(!dir.path("g.json").exists());
+    dir.grader("run steady --junit r.xml").assert().success();
+    dir.grader("run").env("GRADER_COUNT", "x").env("GRADER_JUNIT", "r.xml").assert().code(2);
+    assert!(!dir.path("r.xml").exists());
     let roster = dir.write("roster.csv", "name,id\n");
     dir.grader("run --cuont 1 --csv roster.csv").assert().code(2);
     assert_eq!(read(&roster), "name,id\n");

@@ -14,7 +14,7 @@ use crate::groups::OUTPUT_LINES;
 use crate::model::{
     Evidence, FailureGroup, PropertyReport, Reason, Report, SuiteReport, TestReport, Warning,
 };
-use crate::plain_text::sanitize_line;
+use crate::plain_text::{describe_session_failures, sanitize_line};
 use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs};
 use crate::unbuilt::Unbuilt;
@@ -253,6 +253,10 @@ fn headline(report: &Report) -> String {
         rest.map(|(tests, _, label)| format!("{} {label}", count(tests))).collect();
     let passed = match totals.pass {
         _ if totals.selected() == 0 => NOTHING_TESTED.to_owned(),
+        pass if pass == totals.selected() && report.verdict() != TestVerdict::Pass => {
+            let problems = describe_session_failures(report).into_iter().map(|(name, _)| name);
+            format!("{}, but no test failed", problems.collect::<Vec<_>>().join(", "))
+        }
         pass if pass == totals.selected() && pass > 1 => format!("all {tests} passed"),
         pass => format!("{} of {tests} passed", count(pass)),
     };

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::cli::values::{Seed, TimeSpan};
 use crate::cli::{
-    self, AuditArgs, ClassArgs, ClusterArgs, ClusterService, Command, CommandLineParts,
+    self, AuditArgs, ClassArgs, Cli, ClusterArgs, ClusterService, Command, CommandLineParts,
     ExploreArgs, RunArgs,
 };
 use crate::exit::{PASSED, Result, Stop};
@@ -18,6 +18,7 @@ use crate::files::current_folder;
 use crate::plan::{self, BaseConfig};
 use crate::scaffold::cluster::{self, ShardedCommand};
 use crate::scaffold::folder;
+use crate::settings::DiscoveredFiles;
 use crate::terminal::Screen;
 
 /// Wall-clock time limit for a shard if the sharded command has no time limit.
@@ -41,9 +42,8 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
     // Append `--shard` before parsing, so that the parser rejects options that conflict with it.
     let line: Vec<OsString> =
         line.chain(["--shard".into(), format!("1/{shards}").into()]).collect();
-    let parse_result =
-        cli::parse(&line).and_then(|cli| Ok((cli.command, CommandLineParts::parse(&line)?)));
-    let (command, mut typed) = match parse_result {
+    let parse_result = cli::parse(&line).and_then(|cli| Ok((cli, CommandLineParts::parse(&line)?)));
+    let (Cli { command, global, .. }, mut typed) = match parse_result {
         Ok(parsed) => parsed,
         Err(error) => return Ok(cli::report_parse_error(&error)),
     };
@@ -53,9 +53,10 @@ pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result
         return Err(Stop::usage(message));
     }
     let is_ci = matches!(engine, ClusterService::Github | ClusterService::Gitlab);
-    let shows_hidden = typed.global.iter().any(|word| word == "--show-hidden");
-    if is_ci && matches!(command, Command::Run(_)) && !base.hidden_tests.is_empty() && !shows_hidden
-    {
+    // The command may have its own `--config`.
+    let own_base = global.config.is_some().then(|| BaseConfig::new(&global, DiscoveredFiles::None));
+    let has_hidden_tests = !own_base.transpose()?.as_ref().unwrap_or(base).hidden_tests.is_empty();
+    if is_ci && matches!(command, Command::Run(_)) && has_hidden_tests && !global.show_hidden {
         return Err(Stop::usage(
             "the result files of the shards would reveal the hidden tests to everybody who can \
              read the CI jobs. If only the course staff can read them, add `--show-hidden`",

@@ -41,9 +41,12 @@ use crate::terminal;
 pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     terminal::set_colors(cli.global.color.unwrap_or_default());
     let discovered = allowed_implicit_settings(&cli.command);
-    destinations::clear(&cli.paths, discovered)?;
+    let clear_result = destinations::clear(&cli.paths, discovered);
+    if matches!(&cli.command, Command::Run(args) if !args.tests.no_run) {
+        run::shard_file::set_aside(&cli.paths)?;
+    }
+    clear_result?;
     match &cli.command {
-        Command::Run(args) => run::shard_file::set_aside(args)?,
         Command::Completions(args) => return shell::print_completions(args),
         Command::Man(args) => return shell::write_man_pages(args),
         Command::Linearizable(args) => return linearizable::check_history_file(args),
@@ -93,8 +96,10 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
 /// Removes the old reports that the invalid command line `words` was meant to replace.
 pub(crate) fn clear_reports_of_invalid_line(words: &[OsString]) {
     let discovered = if protocol::is_ci() { DiscoveredFiles::None } else { DiscoveredFiles::All };
-    // Ignore an error, because the user must first correct the command line.
-    let _ = destinations::clear(&CommandPaths::from_invalid_line(words), discovered);
+    let paths = CommandPaths::from_invalid_line(words);
+    // Ignore errors, because the user must first correct the command line.
+    let _ = destinations::clear(&paths, discovered);
+    let _ = run::shard_file::set_aside(&paths);
 }
 
 /// Returns whether the machine's resource limits must be checked before `command`, because the

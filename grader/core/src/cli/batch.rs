@@ -37,7 +37,7 @@ pub struct ShardArgs {
     /// (for `grader run`) or with --merge (for `class`, `explore` and `audit`). See shards.md in
     /// the manual.
     #[arg(long, env = "GRADER_SHARD", value_name = "K/N", hide_env_values = true)]
-    pub(super) shard: Option<Shard>,
+    shard: Option<Shard>,
 }
 
 impl ShardArgs {

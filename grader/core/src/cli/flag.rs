@@ -6,7 +6,11 @@ use clap::Arg;
 /// Returns the flag `--name`, with an environment variable that is named after the flag. `-h` shows
 /// `summary`, and `--help` also shows `details`.
 pub(super) fn flag_with_variable(name: &'static str, summary: &'static str, details: &str) -> Arg {
-    let variable = format!("GRADER_{}", name.to_uppercase().replace('-', "_"));
-    let flag = Arg::new(name).long(name).env(variable).hide_env_values(true);
+    let flag = Arg::new(name).long(name).env(variable_for_flag(name)).hide_env_values(true);
     flag.help(summary).long_help(format!("{summary}\n\n{details}"))
+}
+
+/// Returns the name of the environment variable for the flag `--name`.
+pub(super) fn variable_for_flag(name: &str) -> String {
+    format!("GRADER_{}", name.to_uppercase().replace('-', "_"))
 }

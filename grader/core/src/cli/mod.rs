@@ -58,6 +58,7 @@ pub use options::{GlobalArgs, NoTests, SandboxMode, SubmissionArgs, TestArgs, Wo
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
 pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs};
 pub use paths::CommandPaths;
+pub(crate) use paths::shard_file;
 pub use replay::ReplayArgs;
 pub use run::RunArgs;
 pub use sessions::{CompareArgs, HistoryArgs, MergeArgs, ReportArgs, ShowArgs};
@@ -122,14 +123,6 @@ where
     let mut cli = Cli { paths, ..Cli::from_arg_matches_mut(&mut matches)? };
     if let Some(submission) = cli.command.submission() {
         SubmissionSources::from_matches(&sub_matches).resolve(submission)?;
-    }
-    if let Command::Run(args) = &cli.command
-        && let Some((_, file)) = args.shard_file()
-    {
-        // A shard writes its file and its logs even if no option names them.
-        let logs = ("logs".to_owned(), file.with_extension("logs"));
-        cli.paths.outputs.extend(args.logs.is_none().then_some(logs));
-        cli.paths.outputs.extend(args.part.is_none().then(|| ("part".to_owned(), file)));
     }
     if let Command::Cluster(args) = &mut cli.command {
         args.global = typed.global;

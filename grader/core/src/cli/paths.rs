@@ -1,12 +1,16 @@
 //! Lists the files that a command line writes, and the files that it may read.
 
+use std::env;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{ArgMatches, CommandFactory};
-use reports::format::Format;
+use reports::Shard;
+use reports::format::{self, Format};
 
 use super::Cli;
+use super::flag::variable_for_flag;
+use crate::files::absolute;
 
 /// The options other than the report formats whose value is a file or folder that is written.
 const OTHER_OUTPUTS: [&str; 4] = ["log", "trace", "part", "logs"];
@@ -23,6 +27,8 @@ pub struct CommandPaths {
     /// The values of all other arguments, each after the name of its argument. Any of these values
     /// may be a file that the command reads.
     pub inputs: Vec<(String, PathBuf)>,
+    /// The shard that `grader run` executes, and the path of its result file.
+    pub shard: Option<(Shard, PathBuf)>,
 }
 
 impl CommandPaths {
@@ -39,6 +45,7 @@ impl CommandPaths {
                 paths.outputs.push((id.to_owned(), path.clone()));
             }
         }
+        paths.add_shard_files();
         paths
     }
 
@@ -46,33 +53,42 @@ impl CommandPaths {
     /// their old reports can be removed. A missing or unknown command counts as `run`. Returns no
     /// paths for other commands.
     pub fn from_invalid_line(words: &[OsString]) -> Self {
-        let cli = Cli::command().ignore_errors(true);
+        let cli = Cli::command();
         let known = words.iter().skip(1).find_map(|word| cli.find_subcommand(word));
         let command = known.map_or("run", clap::Command::get_name).to_owned();
         if command != "run" && command != "merge" {
             return Self::default();
         }
-        let mut valid_words: Vec<OsString> = vec!["grader".into(), command.into()];
-        let mut other_words = Vec::new();
-        let mut words = words.iter().skip(1).peekable();
-        while let Some(word) = words.next() {
-            let option = word.to_str().and_then(|word| word.strip_prefix("--")).unwrap_or_default();
-            let (name, value) = option.split_once('=').unzip();
-            let name = name.unwrap_or(option);
-            if Format::named(name).is_none() && name != "config" && name != "profile" {
-                other_words.push((String::new(), value.map_or(word.into(), PathBuf::from)));
-            } else if value.is_some() {
-                valid_words.push(word.clone());
-            } else if let Some(value) =
-                words.next_if(|value| !value.as_encoded_bytes().starts_with(b"-"))
-            {
-                valid_words.extend([word.clone(), value.clone()]);
+        let mut paths = Self { command, is_guess: true, ..Self::default() };
+        let formats = format::ALL.iter().map(|format| format.name);
+        for name in formats.chain(["config", "profile", "shard", "part"]) {
+            let list = if is_output(name) { &mut paths.outputs } else { &mut paths.inputs };
+            list.extend(option_value(words, name).map(|value| (name.to_owned(), value)));
+        }
+        let is_operand = |[previous, _]: &&[OsString; 2]| {
+            !previous.to_str().and_then(|word| word.strip_prefix("--")).is_some_and(is_output)
+        };
+        let operands = words.array_windows().filter(is_operand);
+        paths.inputs.extend(operands.map(|[_, word]| (String::new(), word.into())));
+        paths.add_shard_files();
+        paths
+    }
+
+    /// Adds the result file and the log folder of a shard, which need no option.
+    fn add_shard_files(&mut self) {
+        let shard = self.input("shard").and_then(|shard| shard.to_str()?.parse().ok());
+        let Some(shard) = shard.filter(|_| self.command == "run") else { return };
+        let file = shard_file(shard, self.output("part"));
+        for (option, path) in [("logs", file.with_extension("logs")), ("part", file.clone())] {
+            if self.output(option).is_none() {
+                self.outputs.push((option.to_owned(), path));
             }
         }
-        let matches = cli.try_get_matches_from(valid_words);
-        let mut paths = matches.map_or_default(|matches| Self::from_matches(&matches));
-        paths.inputs.extend(other_words);
-        Self { is_guess: true, ..paths }
+        self.shard = Some((shard, file));
+    }
+
+    fn output(&self, name: &str) -> Option<&PathBuf> {
+        self.outputs.iter().find(|(id, _)| id == name).map(|(_, path)| path)
     }
 
     /// Returns the first value of the argument `name`, which must not be an output.
@@ -83,4 +99,22 @@ impl CommandPaths {
 
 fn is_output(option: &str) -> bool {
     Format::named(option).is_some() || OTHER_OUTPUTS.contains(&option)
+}
+
+/// Returns the value of the option `--name` in `words`, or else the value of its environment
+/// variable.
+fn option_value(words: &[OsString], name: &str) -> Option<PathBuf> {
+    let flag = format!("--{name}");
+    let attached =
+        words.iter().find_map(|word| word.to_str()?.strip_prefix(&flag)?.strip_prefix('='));
+    let separate = words.array_windows().find(|[word, _]| *word == *flag).map(|[_, value]| value);
+    let separate = separate.filter(|value| !value.as_encoded_bytes().starts_with(b"--"));
+    let variable = || env::var_os(variable_for_flag(name));
+    attached.map(OsString::from).or(separate.cloned()).or_else(variable).map(PathBuf::from)
+}
+
+/// Returns the absolute path of the result file of `shard`. `part` is the value of `--part`.
+pub(crate) fn shard_file(shard: Shard, part: Option<&PathBuf>) -> PathBuf {
+    let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
+    absolute(&part.cloned().unwrap_or_else(default_name))
 }

@@ -4,12 +4,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap::builder::BoolishValueParser;
-use reports::Shard;
 
 use super::batch::ShardArgs;
 use super::values::TimeSpan;
 use super::{OutputArgs, SubmissionArgs, TestArgs};
-use crate::files::absolute;
 
 /// The arguments of `grader run` and `grader watch`.
 #[derive(Debug, Args)]
@@ -72,13 +70,4 @@ pub struct RunArgs {
     /// The default is a new folder in the cache, from which old logs are removed (--cache-size).
     #[arg(long, env = "GRADER_LOGS", value_name = "DIR", hide_env_values = true)]
     pub logs: Option<PathBuf>,
-}
-
-impl RunArgs {
-    /// Returns the selected shard and the absolute path of its result file, if there is a shard.
-    pub fn shard_file(&self) -> Option<(Shard, PathBuf)> {
-        let shard = self.shard.shard?;
-        let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
-        Some((shard, absolute(&self.part.clone().unwrap_or_else(default_name))))
-    }
 }

@@ -57,7 +57,7 @@ fn env_var_suffix(error: &clap::Error) -> String {
     let text = |kind| error.get(kind).map_or_default(ToString::to_string);
     let (argument, value) = (text(ContextKind::InvalidArg), text(ContextKind::InvalidValue));
     let flag = argument.split_whitespace().next().and_then(|flag| flag.strip_prefix("--"));
-    let variable = flag.map(|flag| format!("GRADER_{}", flag.to_uppercase().replace('-', "_")));
+    let variable = flag.map(super::flag::variable_for_flag);
     match variable.filter(|name| std::env::var(name).is_ok_and(|actual| actual == value)) {
         Some(name) => format!(" (the value comes from the environment variable {name})"),
         None => String::new(),

@@ -30,7 +30,7 @@ use protocol::{Catalogue, SuiteKind};
 use reports::Shard;
 
 use crate::cli::values::{CacheSize, Count, ExploreLimit, Seed};
-use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
+use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs, shard_file};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
 use crate::history::HistoryStore;
@@ -367,7 +367,6 @@ impl RunPlan {
     ) -> Result<Self> {
         let settings = &base.settings;
         let is_own_code = isolation::is_own_code(&source, &args.submission, settings);
-        let part_file = args.shard_file().map(|(_, path)| path);
         args.tests.names = args.names;
         let no_run = args.tests.no_run;
         let shard = args.shard.validated_shard(args.tests.batch.seed.or(settings.seed))?;
@@ -402,7 +401,7 @@ impl RunPlan {
             source,
             scoring,
             tests,
-            part_file,
+            part_file: shard.map(|shard| shard_file(shard, args.part.as_ref())),
             logs: args.logs.or_else(|| settings.logs.clone()),
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
             saves_history: !args.no_history.unwrap_or(settings.history.off),

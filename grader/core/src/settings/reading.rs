@@ -38,12 +38,18 @@ pub fn excerpt(text: &str) -> String {
 /// The error message gives the line number and the problem, as in `:2: unknown key ...`. The
 /// caller puts the file name in front of it.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T> {
+    parse_quoting(text, true)
+}
+
+/// Like [`parse`], but an error quotes the invalid line only if `may_quote` is true.
+pub(super) fn parse_quoting<T: DeserializeOwned>(text: &str, may_quote: bool) -> Result<T> {
     let text = &with_plain_spaces(text);
     toml::from_str(text).map_err(|error| {
         let line_number = files::line_at(text, error.span().map_or(0, |span| span.start));
         let line = text.lines().nth(line_number - 1).unwrap_or_default().trim();
         let reason = harmless::line(&wording::simplify_error(&cut(error.message())));
-        anyhow!(":{line_number}: {reason}. The line is `{}`", excerpt(line))
+        let quote = may_quote.then(|| format!(". The line is `{}`", excerpt(line)));
+        anyhow!(":{line_number}: {reason}{}", quote.unwrap_or_default())
     })
 }
 

@@ -9,22 +9,20 @@ use std::path::{Path, PathBuf};
 use reports::part::{self, Head, Part};
 use reports::writer::WriteError;
 
-use crate::cli::RunArgs;
+use crate::cli::CommandPaths;
 use crate::exit::{self, Result, Stop};
 use crate::grading::Grading;
 use crate::plan::BaseConfig;
 use crate::session::part::PartFile;
 use crate::terminal;
 
-/// Renames the earlier result file of the shard that `args` select, so that `grader merge` does not
-/// find that file if this command fails.
-pub(in crate::commands) fn set_aside(args: &RunArgs) -> Result<()> {
-    let Some((shard, path)) = args.shard_file().filter(|_| !args.tests.no_run) else {
-        return Ok(());
-    };
-    match Part::open(&path) {
-        Ok((part, _)) if part.shard == shard => {
-            rename(&path, &backup_path(&path, part.session.seed))
+/// Renames the earlier result file of the shard in `paths`, so that `grader merge` does not find
+/// that file if this command fails.
+pub(in crate::commands) fn set_aside(paths: &CommandPaths) -> Result<()> {
+    let Some((shard, path)) = &paths.shard else { return Ok(()) };
+    match Part::open(path) {
+        Ok((part, _)) if part.shard == *shard => {
+            rename(path, &backup_path(path, part.session.seed))
         }
         _ => Ok(()),
     }
