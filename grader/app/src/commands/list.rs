@@ -35,7 +35,7 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
     let selection = Selection {
         names: args.names,
         coverage: Coverage::Everything,
-        unmentioned: base.hides_tests().then(|| base.hidden_tests.clone()).unwrap_or_default(),
+        unmentioned: base.tests_to_hide(),
         ..Selection::new(args.suites, None)?
     };
     let interrupt = &Interrupt::listen()?;

@@ -113,9 +113,7 @@ impl RunCommand<'_> {
 
         logs.evidence.keeps_timelines = true;
         logs.evidence.keeps_files = !self.is_graded();
-        if base.hides_tests() {
-            logs.hidden_tests = base.hidden_tests.clone();
-        }
+        logs.hidden_tests = base.tests_to_hide();
         let mut harness = self.build_harness(interrupt)?;
         if plan.tests.environment.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();

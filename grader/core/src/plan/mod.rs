@@ -306,6 +306,15 @@ impl BaseConfig {
     pub fn hides_tests(&self) -> bool {
         self.has_remote_readers && !self.shows_hidden && !self.hidden_tests.is_empty()
     }
+
+    /// Returns the patterns of the tests that the output must not show.
+    pub fn tests_to_hide(&self) -> scoring::TestPatterns {
+        if self.hides_tests() {
+            self.hidden_tests.clone()
+        } else {
+            scoring::TestPatterns::default()
+        }
+    }
 }
 
 /// The resolved options of `grader run`.
@@ -377,9 +386,7 @@ impl RunPlan {
         };
         tests.shard = shard.unwrap_or(Shard::ALL);
         let scoring = ScoringRules::new(settings)?;
-        if base.hides_tests() {
-            tests.selection.unmentioned = base.hidden_tests.clone();
-        }
+        tests.selection.unmentioned = base.tests_to_hide();
         tests.selection.is_other_language = source.package().is_none();
         tests.selection.coverage = if gives_points {
             Coverage::ForPoints
