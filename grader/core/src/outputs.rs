@@ -151,11 +151,17 @@ impl Outputs {
         self.is_public
     }
 
-    /// Returns the version of `report` to print and to store. Hidden tests are removed if students
+    /// Returns the version of `report` to print and to write. Hidden tests are removed if students
     /// may read the output.
     pub fn visible<'a>(&self, report: &'a Report, scoring: &ScoringRules) -> Cow<'a, Report> {
+        if self.shows_hidden { Cow::Borrowed(report) } else { self.for_history(report, scoring) }
+    }
+
+    /// Returns the version of `report` to store in the history. In CI, hidden tests are always
+    /// removed, because a later job may show the stored session to students.
+    pub fn for_history<'a>(&self, report: &'a Report, scoring: &ScoringRules) -> Cow<'a, Report> {
         let is_hidden = |id: &str| scoring.visibility(id) != gradescope::Visibility::Visible;
-        if self.is_public && !self.shows_hidden && report.tests().any(|test| is_hidden(&test.id)) {
+        if self.is_public && report.tests().any(|test| is_hidden(&test.id)) {
             Cow::Owned(visible::for_public_job(report, is_hidden))
         } else {
             Cow::Borrowed(report)

@@ -48,7 +48,7 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     let print_result = outputs.screen().print(&text);
     let write_result = outputs.write(&report, &scoring);
     if !base.settings.history.off {
-        run::publish::save_to_history(&shown, base);
+        run::publish::save_to_history(&outputs.for_history(&report, &scoring), base);
     }
     write_result.and(print_result)?;
     Ok(run::report_exit_code(&report))

@@ -52,7 +52,7 @@ impl RunCommand<'_> {
         let is_saved = part.is_none()
             && plan.saves_history
             && report.totals.runs > 0
-            && save_to_history(&shown, base);
+            && save_to_history(&outputs.for_history(report, &plan.scoring), base);
         let print_result = self.print_report(&shown, is_saved, &advice);
         if let (Some(part), Some(path)) = (part, &plan.part_file) {
             // After an interrupt, leave out the end marker, so that `grader merge` sees that the
