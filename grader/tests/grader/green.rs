@@ -254,6 +254,9 @@ fn no_output_of_a_ci_job_shows_a_hidden_test_unless_the_course_asks() {
     assert!(!mentions_hidden_test("run broken --seed 1 --shard 1/2", 2));
     assert!(!mentions_hidden_test("report r.json --gradescope g.json", 2));
     assert!(mentions_hidden_test(&format!("{run} --show-hidden"), 100));
+    fs::remove_dir_all(dir.path("logs"))
+        .and_then(|()| fs::create_dir(dir.path("logs")))
+        .expect("emptied");
     assert!(!mentions_hidden_test(&format!("show --show-hidden {REPORTS}"), 0));
 }
 
