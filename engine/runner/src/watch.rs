@@ -171,7 +171,8 @@ impl Watcher<'_> {
         // the child's ID, which is also the group's ID.
         let _ = kill_process_group(self.child.pid(), Signal::KILL);
         self.delays.estimate_if_unmeasured(stall::elapsed(self.last_check));
-        let (lost_time, net_wall) = (self.delays.load.total(), self.delays.net_wall());
+        let lost_time = self.delays.load.total();
+        let net_wall = self.delays.net_wall();
         drop(self.delays);
         let status = self.child.wait()?;
         let was_killed = status.signal() == Some(Signal::KILL.as_raw());

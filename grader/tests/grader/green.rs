@@ -26,7 +26,7 @@ const SELECTIONS: [(&str, &str); 7] = [
     ("", "suite = ['part1', 'part2']"),
 ];
 
-/// What the report files must say after a command.
+/// The expected state of the report files after a command.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Reports {
     Green,

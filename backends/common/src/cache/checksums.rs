@@ -52,7 +52,8 @@ pub(super) struct Version {
 
 impl Version {
     pub(super) fn from_metadata(metadata: &Metadata) -> Self {
-        let (inode, len) = ((metadata.dev(), metadata.ino()), metadata.len());
+        let inode = (metadata.dev(), metadata.ino());
+        let len = metadata.len();
         Self { inode, len, changed: (metadata.ctime(), metadata.ctime_nsec()) }
     }
 }
@@ -147,7 +148,8 @@ mod tests {
     #[test]
     fn library_that_cargo_has_replaced_is_not_damaged_but_an_overwritten_library_is() {
         let folder = tempfile::tempdir().expect("a folder");
-        let (library, new) = (folder.path().join("lib"), folder.path().join("new"));
+        let library = folder.path().join("lib");
+        let new = folder.path().join("new");
         let set_old_time = || fs::File::open(&library)?.set_modified(SystemTime::UNIX_EPOCH);
         fs::write(&library, "first").and_then(|()| set_old_time()).expect("written");
         assert!(has_recorded_checksum(&library, true));

@@ -79,7 +79,8 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
     let setup = &setup::load(harness)?;
     let selection = Selection::from_command_line(setup, harness);
     let settings = Settings::read(|name| std::env::var(name), setup).map_err(io::Error::other)?;
-    let (arguments, trials) = (&selection.arguments, selection.trials());
+    let arguments = &selection.arguments;
+    let trials = selection.trials();
     let selected: Vec<_> = trials.iter().filter(|trial| selection.selects(trial)).collect();
     if arguments.list {
         selected.iter().try_for_each(|trial| writeln!(io::stdout(), "{}: test", trial.name))?;
@@ -161,7 +162,8 @@ impl Session<'_> {
         let is_verbose = self.arguments.nocapture || self.arguments.show_output;
         let settings = Settings { clock: suite.clock(self.settings.clock), ..self.settings };
         let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
-        let (id, name) = (&test.id, listed.name());
+        let id = &test.id;
+        let name = listed.name();
         if is_verbose {
             report::print_seeds(id, first_seed, settings);
         }

@@ -50,7 +50,8 @@ impl<'a> Printer<'a> {
             setting => setting == ColorSetting::Always,
         };
         let format = arguments.format.or(arguments.quiet.then_some(FormatSetting::Terse));
-        let (format, count) = (format.unwrap_or_default(), names.len());
+        let format = format.unwrap_or_default();
+        let count = names.len();
         if format == FormatSetting::Json {
             writeln!(out, "{}", json!({"type": "suite", "event": "started", "test_count": count}))?;
         } else {

@@ -56,7 +56,7 @@ enum VoterLog {
     Conflicting,
 }
 
-/// What the voter has just done when a request of the leader arrives.
+/// The voter's latest action before a request from the leader arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum VoterState {
     Following,
