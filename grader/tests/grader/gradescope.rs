@@ -157,6 +157,7 @@ fn install_autograder(dir: &TestDir, grader: &Path) {
     fs::create_dir(dir.path("autograder/submission")).expect("made");
 }
 
+/// Runs the autograder with `CI` set, as a course does that tests its autograder in a pipeline.
 fn run_autograder(dir: &TestDir) -> (Output, Value) {
     let script = dir.path("autograder/source/run_autograder");
     assert_ne!(script.metadata().expect("a file").permissions().mode() & 0o100, 0);
@@ -164,6 +165,7 @@ fn run_autograder(dir: &TestDir) -> (Output, Value) {
         .arg(script)
         .current_dir(dir.path(""))
         .env("AUTOGRADER_ROOT", dir.path("autograder"))
+        .env("CI", "true")
         .envs(toolkit_env(dir))
         .output()
         .expect("a shell");

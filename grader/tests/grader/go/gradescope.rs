@@ -35,7 +35,7 @@ pub(super) fn install_autograder_from(dir: &TestDir, command: Command) {
 pub(super) fn run_autograder(dir: &TestDir) -> (Output, Value) {
     let mut command = dir.process(&dir.path("autograder/source/run_autograder"));
     command.env("AUTOGRADER_ROOT", dir.path("autograder")).env("CARGO_TARGET_DIR", target_dir());
-    let output = command.output().expect("a shell");
+    let output = command.env("CI", "true").output().expect("a shell");
     (output, read_json(&dir.path("autograder/results/results.json")))
 }
 
