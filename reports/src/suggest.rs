@@ -2,7 +2,7 @@
 
 /// Returns the candidate that is most similar to `wanted`, or `None` if no candidate is similar
 /// enough. The first candidate wins a tie.
-fn most_similar<'a>(
+pub fn most_similar<'a>(
     wanted: &str,
     candidates: impl IntoIterator<Item = &'a str>,
 ) -> Option<&'a str> {

@@ -1,12 +1,12 @@
 //! Lists the files that a command line writes, and the files that it may read.
 
 use std::env;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use clap::{ArgMatches, CommandFactory};
-use reports::Shard;
+use clap::{Arg, ArgMatches, CommandFactory};
 use reports::format::{self, Format};
+use reports::{Shard, suggest};
 
 use super::Cli;
 use super::flag::variable_for_flag;
@@ -50,8 +50,8 @@ impl CommandPaths {
     }
 
     /// Extracts the paths from an invalid command line of `grader run` or `grader merge`, so that
-    /// their old reports can be removed. A missing or unknown command counts as `run`. Returns no
-    /// paths for other commands.
+    /// their old reports can be removed. A missing or unknown command counts as `run`, and a
+    /// mistyped option counts as the most similar option. Returns no paths for other commands.
     pub fn from_invalid_line(words: &[OsString]) -> Self {
         let cli = Cli::command();
         let known = words.iter().skip(1).find_map(|word| cli.find_subcommand(word));
@@ -59,6 +59,11 @@ impl CommandPaths {
         if command != "run" && command != "merge" {
             return Self::default();
         }
+        let commands = cli.find_subcommand(&command).into_iter().chain([&cli]);
+        let options: Vec<&str> =
+            commands.flat_map(clap::Command::get_arguments).filter_map(Arg::get_long).collect();
+        let correct = |word: &OsString| corrected_option(word, &options).unwrap_or(word.clone());
+        let words: &[OsString] = &words.iter().map(correct).collect::<Vec<_>>();
         let mut paths = Self { command, is_guess: true, ..Self::default() };
         let formats = format::ALL.iter().map(|format| format.name);
         for name in formats.chain(["config", "profile", "shard", "part"]) {
@@ -99,6 +104,15 @@ impl CommandPaths {
 
 fn is_output(option: &str) -> bool {
     Format::named(option).is_some() || OTHER_OUTPUTS.contains(&option)
+}
+
+/// Returns `word` with its option replaced by the most similar of the long `options`. Returns
+/// `None` if `word` resembles no long option.
+fn corrected_option(word: &OsStr, options: &[&str]) -> Option<OsString> {
+    let option = word.to_str()?.strip_prefix('-')?.trim_prefix('-');
+    let (name, value) = option.split_at(option.find('=').unwrap_or(option.len()));
+    let name = suggest::most_similar(name, options.iter().copied())?;
+    Some(format!("--{name}{value}").into())
 }
 
 /// Returns the value of the option `--name` in `words`, or else the value of its environment
