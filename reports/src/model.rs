@@ -66,6 +66,10 @@ pub struct Report {
     /// points can be computed from such a report.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub omits_hidden_tests: bool,
+    /// Whether the submission was judged by tests that its author has chosen. No points can be
+    /// computed from such a report.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uses_submitted_tests: bool,
     /// Test counts, run counts and times, summed over all suites.
     pub totals: Totals,
     /// The score of the submission, if points are awarded.

@@ -193,6 +193,7 @@ impl Aggregate {
             started: session.started.round(Unit::Second).unwrap_or(session.started),
             interrupted,
             omits_hidden_tests: false,
+            uses_submitted_tests: false,
             totals: self.totals(&suites, wall, session.clock),
             score: None,
             suites,

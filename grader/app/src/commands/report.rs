@@ -131,9 +131,8 @@ pub(super) fn with_points(
     accepts_missing: bool,
 ) -> Result<Report> {
     let mut report = report.clone();
-    if report.omits_hidden_tests {
-        let message = "cannot award points, because the report comes from a CI job and lacks the \
-                       hidden tests. Run the tests again with `--show-hidden`";
+    if let Some(reason) = reason_against_points(&report) {
+        let message = format!("cannot award points, because {reason}");
         return if outputs.gives_points() { Err(Stop::usage(message)) } else { Ok(report) };
     }
     // Keep the points that the report already has, unless an output format awards points. In that
@@ -173,4 +172,21 @@ pub(super) fn with_points(
         }
     }
     Ok(report)
+}
+
+/// Returns why `report` does not show the results of the course's tests, together with the remedy.
+fn reason_against_points(report: &Report) -> Option<&'static str> {
+    if report.omits_hidden_tests {
+        Some(
+            "the report comes from a CI job and lacks the hidden tests. Run the tests again with \
+             `--show-hidden`",
+        )
+    } else if report.uses_submitted_tests {
+        Some(
+            "the submission was judged by its own tests. Run it again, and pass the course's tests \
+             with `--tests DIR`",
+        )
+    } else {
+        None
+    }
 }

@@ -214,6 +214,7 @@ impl RunCommand<'_> {
     /// Returns `report`, with points computed if an output format or the settings require them.
     /// There are no points if `--failfast` has left runs out, because these runs would cost points.
     fn with_points(&self, mut report: Report) -> Report {
+        report.uses_submitted_tests = self.plan.uses_submitted_tests;
         let has_stopped =
             self.plan.tests.fail_fast && report.tests().any(|test| test.not_made() > 0);
         if has_stopped && self.plan.scoring.has_point_settings {

@@ -340,6 +340,8 @@ pub struct RunPlan {
     /// Whether frequent failures of a Go lab are confirmed by running the test again on the real
     /// clock.
     pub confirms_failures: bool,
+    /// Whether a lab in Go is judged by tests that its author has chosen.
+    pub uses_submitted_tests: bool,
     /// Notes on how the submission was assembled from the uploaded files.
     pub notes: Vec<String>,
 }
@@ -396,7 +398,13 @@ impl RunPlan {
             Coverage::MainContracts
         };
         let is_for_points = gives_points || scoring.has_point_settings || shard.is_some();
-        test_source::check(&source, &args.submission, &tests.selection, base, is_for_points)?;
+        let uses_submitted_tests = test_source::uses_submitted_tests(
+            &source,
+            &args.submission,
+            &tests.selection,
+            base,
+            is_for_points,
+        )?;
         // Trusted code may run without isolation. The first run of each test is isolated anyway, so
         // trusting the code only matters if there are further runs.
         let has_more_runs = tests.count > 1 || tests.explore.is_some();
@@ -413,6 +421,7 @@ impl RunPlan {
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
             saves_history: !args.no_history.unwrap_or(settings.history.off),
             no_run,
+            uses_submitted_tests,
             notes: Vec::new(),
             confirms_failures: args.confirm || gives_points,
         })

@@ -13,22 +13,29 @@ use crate::exit::{Result, Stop};
 use crate::lab::Labs;
 use crate::settings::{GoSettings, Settings};
 
-/// Returns an error if `source` would be judged by Go tests that its author has chosen, although
-/// the command runs in CI or its runs get points (`is_for_points`).
-pub(super) fn check(
+/// Returns whether `source` would be judged by Go tests that its author has chosen.
+///
+/// # Errors
+/// Fails in that case if the command runs in CI, or if its runs get points (`is_for_points`).
+pub(super) fn uses_submitted_tests(
     source: &Source,
     args: &SubmissionArgs,
     selection: &Selection,
     base: &BaseConfig,
     is_for_points: bool,
-) -> Result<()> {
-    let is_untrusted = is_for_points || protocol::is_ci();
-    if !is_untrusted || source.go_package().is_none() || args.go.tests.is_some() {
-        return Ok(());
+) -> Result<bool> {
+    if source.go_package().is_none() || args.go.tests.is_some() {
+        return Ok(false);
     }
     let settings = &base.settings;
-    if settings.go.tests.is_some() {
-        let Some(file) = submitted_settings_file(args, base) else { return Ok(()) };
+    let choosing_file =
+        settings.go.tests.as_ref().and_then(|_| submitted_settings_file(args, base));
+    let is_authors_choice = settings.go.tests.is_none() || choosing_file.is_some();
+    let is_untrusted = is_for_points || protocol::is_ci();
+    if !is_authors_choice || !is_untrusted {
+        return Ok(is_authors_choice);
+    }
+    if let Some(file) = choosing_file {
         return Err(Stop::usage(format!(
             "the settings file `{}` chooses the tests, but the submission's author may have \
              written that file. If you trust the file, pass it with `--config`",

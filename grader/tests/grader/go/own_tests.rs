@@ -92,6 +92,19 @@ fn own_go_tests_run_locally_and_in_a_job_that_passes_the_submission_as_tests() {
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
+fn stored_report_gives_no_points_if_the_submission_chose_its_tests() {
+    let dir = TestDir::new();
+    dir.write("upload/a_test.go", EMPTY_TEST);
+    for (tests, code) in [("--tests upload", 0), ("", USAGE)] {
+        run_in(&dir, ".", false, &format!("-S upload {tests} --json r.json"), 0);
+        dir.plain_grader("report r.json --gradescope results.json").assert().code(code);
+        assert_eq!(dir.path("results.json").exists(), code == 0);
+    }
+}
+
+#[needs(go)]
+#[test]
+#[ignore = "slow"]
 fn upload_cannot_replace_or_extend_the_courses_go_tests() {
     let dir = dir_with_empty_class();
     edit_raft_file(&dir, "election.go", &[["rf.role = leader", "rf.role = follower"]]);
