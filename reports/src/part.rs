@@ -3,7 +3,8 @@
 //!
 //! The file contains one line of JSON for each run. Each line is written as soon as its run
 //! finishes, so a shard that is killed still leaves its finished runs. The first line is a
-//! [`Head`], the second is the [`Plan`], and the last is an [`End`].
+//! [`Head`], the second is the [`Plan`], and the last is an [`End`]. If the submission cannot be
+//! tested, a [`FailedBuild`] is the only line after the head.
 //!
 //! Paths inside the file's folder are stored as relative paths, so that the folder can be moved.
 
@@ -69,6 +70,30 @@ pub struct Plan {
     /// version 2.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<String>,
+}
+
+/// The reason why a shard could not test the submission, such as a compile error.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FailedBuild {
+    /// The error message.
+    pub message: String,
+    /// The lines of the compiler's output.
+    pub details: Vec<String>,
+}
+
+impl FailedBuild {
+    /// Returns the contents of a part file that consists of `head` and this failure.
+    pub fn to_file(&self, head: &Head) -> Vec<u8> {
+        [json_line(head), json_line(self)].concat()
+    }
+
+    /// Reads the part file at `path`. Returns `None` if the file does not record a failed build.
+    pub fn read(path: &Path) -> Option<(Part, Self)> {
+        let (part, line) = Part::open(path).ok()?;
+        // Check the start first, because a merge must not parse the plans of thousands of files.
+        let failure = line.starts_with(br#"{"message":"#).then(|| from_json(&line).ok())??;
+        Some((part, failure))
+    }
 }
 
 /// A line of a part file after the head and the plan.

@@ -224,6 +224,41 @@ fn submission_that_cannot_be_tested_gets_every_report_with_the_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn merge_gives_every_report_with_the_cause_if_the_submission_builds_in_no_shard() {
+    let dir = dir_with_toolkit();
+    let run_shard = |number: u32, code| {
+        grader(&dir, &format!("run -S mine --seed 0 --shard {number}/2")).assert().code(code);
+    };
+    let merge = |code| {
+        let files = "part-1-of-2.jsonl part-2-of-2.jsonl";
+        grader(&dir, &format!("merge {files} --gradescope g.json {REPORTS}")).assert().code(code);
+    };
+    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
+    run_shard(1, 0);
+    run_shard(2, 0);
+    let first_result = read(&dir.path("part-1-of-2.jsonl"));
+
+    write_submission(&dir.path("mine"), "mine", "fn broken() { no_such_function() }");
+    run_shard(1, 101);
+    merge(96);
+    assert_reports(&dir, Reports::Absent, "shards that disagree about the build");
+    run_shard(2, 101);
+    merge(101);
+    assert_reports(&dir, Reports::Red, "a failed build");
+    for file in report_files().chain(["g.json"]) {
+        assert!(read(&dir.path(file)).contains("no_such_function"), "{file} lacks the cause");
+    }
+    assert_eq!(read_json(&dir.path("g.json"))["score"], 0.0);
+
+    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
+    run_shard(1, 0);
+    run_shard(2, 0);
+    assert_eq!(read(&dir.path("part-1-of-2.jsonl")), first_result);
+    merge(0);
+}
+
+#[test]
 fn no_output_of_a_ci_job_shows_a_hidden_test_unless_the_course_asks() {
     let dir = TestDir::new();
     dir.write("course.toml", "hidden = ['/fails$']\n");
@@ -278,6 +313,9 @@ fn merge_does_not_find_the_files_of_an_earlier_job_after_its_shards_have_failed(
     run_shards("", 0);
     run_shards("--cuont 2", 2);
     dir.grader(merge).assert().code(96);
+    run_shards("", 0);
+    dir.grader("run steady --seed 1 --shrad 1/2").assert().code(2);
+    dir.grader(merge).assert().code(96);
     run_shards("--count 2", 0);
     assert_eq!(dir.report(merge, 0)["totals"]["runs"], 4);
 }
@@ -313,6 +351,11 @@ fn mistyped_command_removes_old_reports_but_no_other_files() {
     dir.grader("run steady --junit r.xml").assert().success();
     dir.grader("run").env("GRADER_COUNT", "x").env("GRADER_JUNIT", "r.xml").assert().code(2);
     assert!(!dir.path("r.xml").exists());
+    for mistyped in ["--junt r.xml", "--JUnit=r.xml", "-junit r.xml"] {
+        dir.grader("run steady --junit r.xml").assert().success();
+        dir.grader(&format!("run steady {mistyped}")).assert().code(2);
+        assert!(!dir.path("r.xml").exists(), "{mistyped}");
+    }
     let roster = dir.write("roster.csv", "name,id\n");
     dir.grader("run --cuont 1 --csv roster.csv").assert().code(2);
     assert_eq!(read(&roster), "name,id\n");

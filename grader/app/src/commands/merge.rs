@@ -1,8 +1,10 @@
 //! Implements `grader merge`, which combines the results of several shards into one report.
 
+use std::path::PathBuf;
+
 use reports::Shard;
 use reports::merge::{Merged, Parts};
-use reports::part::{PartError, Plan};
+use reports::part::{FailedBuild, PartError, Plan};
 
 use super::{report, run};
 use crate::build;
@@ -30,6 +32,7 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
         !is_empty
     });
     let parts = if non_empty_parts.is_empty() { &args.parts } else { &non_empty_parts };
+    check_builds(parts, &outputs)?;
     let (first, others) = parts.split_first().expect("a part is required");
     let parts = Parts::open(first, others).map_err(setup_error)?;
     check_settings(parts.plan(), base)?;
@@ -52,6 +55,25 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     }
     write_result.and(print_result)?;
     Ok(run::report_exit_code(&report))
+}
+
+/// Returns an error if one of the shard files `parts` records a failed build. If all of them do,
+/// also writes that failure to `outputs`.
+fn check_builds(parts: &[PathBuf], outputs: &Outputs) -> Result<()> {
+    let failures: Vec<_> = parts.iter().filter_map(|part| FailedBuild::read(part)).collect();
+    let Some((part, FailedBuild { message, details })) = failures.first() else { return Ok(()) };
+    if failures.len() < parts.len() {
+        let message = format!(
+            "shard {} could not test the submission, but another shard could. The shards have \
+             different code, or a machine is faulty. Run all shards again with the same code",
+            part.shard
+        );
+        return Err(Stop::new(SETUP, message));
+    }
+    let details = details.iter().flat_map(|line| [line, "\n"]).collect();
+    let stop = Stop::does_not_build(message).with_details(details);
+    outputs.write_failure(&stop, &part.session)?;
+    Err(stop)
 }
 
 /// Returns an error if the settings define tests or limits that the shards of `plan` did not use.

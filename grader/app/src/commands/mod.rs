@@ -63,7 +63,7 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
         terminal::set_colors(color);
     }
     match cli.command {
-        Command::Run(args) => run::run_tests(args, base),
+        Command::Run(args) => run::run_tests(args, &cli.paths, base),
         Command::Class(args) => class::grade_class(args, base),
         Command::List(args) => list::list_tests(args, base),
         Command::Check(args) => check::check_protocol(&args, &base),

@@ -16,7 +16,7 @@ use runner::shares::Shares;
 use self::publish::format_heading;
 use self::time_limit::Timing;
 use crate::build;
-use crate::cli::{NoTests, RunArgs};
+use crate::cli::{CommandPaths, NoTests, RunArgs};
 use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
 use crate::files::absolute;
 use crate::grading::Grading;
@@ -36,13 +36,18 @@ use crate::terminal::{self, Activity, Detail, ProgressMode};
 
 /// Builds the submission, runs its tests, writes the reports, and returns the exit code. If no test
 /// can be run, the reason is written to the output files.
-pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
+pub(crate) fn run_tests(
+    mut args: RunArgs,
+    paths: &CommandPaths,
+    mut base: BaseConfig,
+) -> Result<u8> {
     let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base)?;
     outputs.write_placeholder();
     base.has_remote_readers = outputs.is_public();
     let given_path = args.submission.submission.clone().or(base.settings.submission.clone());
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
+    let only_builds = args.tests.no_run;
     let mut notes = Vec::new();
     let source = machine::check()
         .and_then(|()| intake::resolve_source_with_notes(&args.submission, &base, &mut notes));
@@ -65,6 +70,9 @@ pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
         if !outputs.has_final_report() {
             let session = metadata::without_runs(&given_path.unwrap_or_else(|| ".".into()));
             outputs.write_failure(&stop, &session)?;
+            if !only_builds {
+                shard_file::write_failure(paths, &stop, session)?;
+            }
         }
         apply_no_tests_action(stop, no_tests)
     })

@@ -6,8 +6,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use reports::part::{self, Head, Part};
-use reports::writer::WriteError;
+use reports::Writer;
+use reports::part::{self, FailedBuild, Head, Part};
+use reports::writer::{self, WriteError};
 
 use crate::cli::CommandPaths;
 use crate::exit::{self, Result, Stop};
@@ -17,9 +18,13 @@ use crate::session::part::PartFile;
 use crate::terminal;
 
 /// Renames the earlier result file of the shard in `paths`, so that `grader merge` does not find
-/// that file if this command fails.
+/// that file if this command fails. Removes the file of a failed build, which contains no runs.
 pub(in crate::commands) fn set_aside(paths: &CommandPaths) -> Result<()> {
     let Some((shard, path)) = &paths.shard else { return Ok(()) };
+    if FailedBuild::read(path).is_some() {
+        let write_failed = |reason| exit::write_failed(WriteError { path: path.clone(), reason });
+        return writer::withdraw(path).map_err(write_failed);
+    }
     match Part::open(path) {
         Ok((part, _)) if part.shard == *shard => {
             rename(path, &backup_path(path, part.session.seed))
@@ -37,7 +42,7 @@ pub(super) fn create(
     base: &BaseConfig,
 ) -> Result<Option<PartFile>> {
     let (shard, plan) = (grading.plan.shard, grading.plan_for_all_shards(base)?);
-    if path.metadata().is_ok_and(|file| file.len() > 0) {
+    if has_content(path) {
         let problem = Part::open(path).map_or_else(
             |error| error.to_string(),
             |_| format!("`{}` already contains the results of another shard", path.display()),
@@ -65,6 +70,29 @@ pub(super) fn create(
     }
     let head = Head { schema: part::SCHEMA.to_owned(), shard, session: session_info.clone() };
     PartFile::create(path, &head, &plan).map(Some)
+}
+
+/// Stores `stop` as the result of the shard in `paths`, if the submission has caused this error.
+/// `grader merge` then reports the error as `grader run` does.
+pub(super) fn write_failure(
+    paths: &CommandPaths,
+    stop: &Stop,
+    session: reports::Session,
+) -> Result<()> {
+    let Some((shard, path)) = &paths.shard else { return Ok(()) };
+    if stop.defect().is_none() || has_content(path) {
+        return Ok(());
+    }
+    let details = stop.details.lines().map(str::to_owned).collect();
+    let failure = FailedBuild { message: stop.message.clone(), details };
+    let head = Head { schema: part::SCHEMA.to_owned(), shard: *shard, session };
+    Writer::open(path)
+        .and_then(|writer| writer.write(&failure.to_file(&head)))
+        .map_err(exit::write_failed)
+}
+
+fn has_content(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.len() > 0)
 }
 
 /// Returns the path to which the shard file `path` of a session with the base `seed` is set aside.
