@@ -321,6 +321,16 @@ fn merge_does_not_find_the_files_of_an_earlier_job_after_its_shards_have_failed(
 }
 
 #[test]
+fn shard_reuses_a_complete_earlier_file_only_outside_ci() {
+    let dir = TestDir::new();
+    let is_reused = |ci: &str| {
+        let done = dir.grader("run steady --seed 1 --shard 1/1").env("CI", ci).assert().success();
+        String::from_utf8_lossy(&done.get_output().stderr).contains("already contains all results")
+    };
+    assert_eq!(["false", "false", "true"].map(is_reused), [false, true, false]);
+}
+
+#[test]
 fn merge_keeps_the_hidden_tests_of_its_shards_and_refuses_other_limits() {
     let dir = TestDir::new();
     dir.write("course.toml", "hidden = ['/second$']\n");

@@ -1,7 +1,7 @@
 //! Makes sure that the result file of a shard describes the latest command.
 //!
 //! An earlier file may contain hours of work, so it is set aside instead of removed. A command that
-//! would repeat the same runs takes the file back.
+//! would repeat the same runs takes the file back, except in a CI job.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -53,7 +53,9 @@ pub(super) fn create(
         )));
     }
     let backup = backup_path(path, session_info.seed);
-    if let Ok((part, plan_line)) = Part::open(&backup)
+    // In CI, the submission's author may have committed the earlier file.
+    if !protocol::is_ci()
+        && let Ok((part, plan_line)) = Part::open(&backup)
         && part.shard == shard
         && part.plan(&plan_line).is_ok_and(|earlier_plan| earlier_plan == plan)
     {
