@@ -146,7 +146,7 @@ pub(crate) fn unpack_autograder(dir: &TestDir, archive: &str) {
 
 /// Sets up the folder layout of a Gradescope container, with the autograder unpacked and the
 /// program `grader` installed.
-fn install_autograder(dir: &TestDir, grader: &Path) {
+pub(crate) fn install_autograder(dir: &TestDir, grader: &Path) {
     dir.plain_grader("new raft scaffold --ci gradescope").assert().success();
     unpack_autograder(dir, "scaffold/autograder.zip");
     let release = dir.path("autograder/toolkit/target/release");

@@ -453,24 +453,12 @@ fn internal_grader_error_prevents_an_automatic_grade() {
 fn autograder_writes_no_result_when_the_compiler_is_broken() {
     let dir = dir_with_submissions("good");
     let bin = write_programs(&dir, &[("rustc", "echo nonsense")]);
-    dir.plain_grader("new raft scaffold --ci gradescope").assert().success();
-    let script = fs::read_to_string(dir.path("scaffold/run_autograder"));
-    let script = script.unwrap_or_else(|_| {
-        let zip = fs::File::open(dir.path("scaffold/autograder.zip")).expect("a file");
-        let mut zip = zip::ZipArchive::new(zip).expect("a zip");
-        zip.extract(dir.path("scaffold/source")).expect("extracted");
-        fs::read_to_string(dir.path("scaffold/source/run_autograder")).expect("a script")
-    });
+    crate::gradescope::install_autograder(&dir, grader_path());
     let root = dir.path("autograder");
-    for folder in ["source", "toolkit/target/release"] {
-        fs::create_dir_all(root.join(folder)).expect("a folder");
-    }
     fs::rename(dir.path("mine"), root.join("submission")).expect("moved");
-    let release = root.join("toolkit/target/release/grader");
-    std::os::unix::fs::symlink(grader_path(), release).expect("linked");
     let path = format!("{}:/usr/bin:/bin", bin.display());
     let ended = std::process::Command::new("bash")
-        .args(["-c", &script])
+        .arg(root.join("source/run_autograder"))
         .env("AUTOGRADER_ROOT", &root)
         .envs(toolkit_env(&dir))
         .env("PATH", path)

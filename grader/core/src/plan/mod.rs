@@ -319,6 +319,7 @@ impl BaseConfig {
 
 /// The resolved options of `grader run`.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct RunPlan {
     /// The submission from which the test program is built.
     pub source: Source,
