@@ -244,6 +244,8 @@ fn merge_gives_every_report_with_the_cause_if_the_submission_builds_in_no_shard(
     merge(96);
     assert_reports(&dir, Reports::Absent, "shards that disagree about the build");
     run_shard(2, 101);
+    grader(&dir, "merge part-1-of-2.jsonl --gradescope g.json").assert().code(96);
+    assert!(!dir.path("g.json").exists());
     merge(101);
     assert_reports(&dir, Reports::Red, "a failed build");
     for file in report_files().chain(["g.json"]) {

@@ -1,5 +1,6 @@
 //! Implements `grader merge`, which combines the results of several shards into one report.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use reports::Shard;
@@ -57,15 +58,17 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     Ok(run::report_exit_code(&report))
 }
 
-/// Returns an error if one of the shard files `parts` records a failed build. If all of them do,
-/// also writes that failure to `outputs`.
+/// Returns an error if one of the shard files `parts` records a failed build. If the build has
+/// failed in every shard of the session, also writes that failure to `outputs`.
 fn check_builds(parts: &[PathBuf], outputs: &Outputs) -> Result<()> {
     let failures: Vec<_> = parts.iter().filter_map(|part| FailedBuild::read(part)).collect();
     let Some((part, FailedBuild { message, details })) = failures.first() else { return Ok(()) };
-    if failures.len() < parts.len() {
+    let failed_shards: BTreeSet<Shard> = failures.iter().map(|(part, _)| part.shard).collect();
+    if failures.len() < parts.len() || failed_shards.len() as u64 != part.shard.of() {
         let message = format!(
-            "shard {} could not test the submission, but another shard could. The shards have \
-             different code, or a machine is faulty. Run all shards again with the same code",
+            "shard {} could not test the submission, but not all shards confirm this. A shard file \
+             is missing, the shards have different code, or a machine is faulty. Run all shards \
+             again with the same code",
             part.shard
         );
         return Err(Stop::new(SETUP, message));

@@ -183,8 +183,8 @@ fn reason_against_points(report: &Report) -> Option<&'static str> {
         )
     } else if report.uses_submitted_tests {
         Some(
-            "the submission was judged by its own tests. Run it again, and pass the course's tests \
-             with `--tests DIR`",
+            "the submission was judged by its own tests. Repeat `grader run`, and pass the \
+             course's tests with `--tests DIR`",
         )
     } else {
         None

@@ -41,7 +41,8 @@ pub(super) fn create(
     session_info: &reports::Session,
     base: &BaseConfig,
 ) -> Result<Option<PartFile>> {
-    let (shard, plan) = (grading.plan.shard, grading.plan_for_all_shards(base)?);
+    let shard = grading.plan.shard;
+    let plan = grading.plan_for_all_shards(base)?;
     if has_content(path) {
         let problem = Part::open(path).map_or_else(
             |error| error.to_string(),
