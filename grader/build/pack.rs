@@ -25,9 +25,9 @@ const WORKSPACE_PATHS: [&str; 13] = [
     "LICENSE-MIT",
     "clippy.toml",
     "rustfmt.toml",
-    "backends/go/judge",
-    "backends/go/runtime",
-    "backends/go/shell",
+    "grader/go/judge",
+    "grader/go/runtime",
+    "grader/go/shell",
     "docs",
     // Pack only the libraries from `sdk/`, because the Raft implementations next to them are
     // solutions.

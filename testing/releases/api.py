@@ -20,7 +20,7 @@ SUITES = {f"{lab}_suite" for lab in ("raft", "kv", "weather", "bank", "mapreduce
 LABS = {"labapi", "labkit", "linearizability"} | SUITES
 # Source files of the crates that docs/releases.md calls internal: the parts of the command, the
 # test support and the faulty solutions. `grader/src` is offered, because it has `grader::main`.
-INTERNAL_SOURCES = re.compile(r"grader/(?!src/)|backends/handin/|testing/|labs/[^/]+/broken/")
+INTERNAL_SOURCES = re.compile(r"grader/(?!src/)|grader/handin/|testing/|labs/[^/]+/broken/")
 # Traits that the compiler implements and that stable Rust cannot name.
 UNSTABLE = {"Freeze", "StructuralPartialEq", "UnsafeUnpin", "TrivialClone", "Drop"}
 # Other people's types whose public name does not follow from where they are defined.

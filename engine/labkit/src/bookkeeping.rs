@@ -89,7 +89,7 @@ impl<T> Lock<T> {
 /// are either absolute or start with one of the toolkit's top-level folders.
 fn is_in_course_crate(location: &Location<'_>) -> bool {
     let file = Path::new(location.file());
-    file.is_relative() && !["engine", "labs", "backends"].iter().any(|dir| file.starts_with(dir))
+    file.is_relative() && !["engine", "labs"].iter().any(|dir| file.starts_with(dir))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //! The flags, environment variables, settings, replay commands, JSON schemas and tables in the
 //! manual are derived from the table below. See "Adding a limit" in CONTRIBUTING.md.
 //!
-//! The Go judge (`backends/go/judge`) also checks the limits on time, RPCs and bytes itself. It
+//! The Go judge (`grader/go/judge`) also checks the limits on time, RPCs and bytes itself. It
 //! repeats some failed runs, and must therefore know whether a run has failed before it reports the
 //! run. A new limit needs no such code, because `runner` checks every passed run against the table.
 

@@ -68,6 +68,9 @@ fn testing_one_package_does_not_rebuild_dependencies() {
     let packages = with_tests.iter().filter_map(|line| line.split(' ').next());
     for package in packages.filter(|package| *package != "test-features") {
         let rebuilt = rebuilt_dependencies(&format!("--package {package}"), &workspace);
-        assert_eq!(rebuilt, [""; 0], "{package}: add the missing features to testing/features");
+        assert_eq!(
+            rebuilt, [""; 0],
+            "{package}: add the missing features to testing/test-features"
+        );
     }
 }

@@ -643,14 +643,14 @@ fn run_explains_how_to_install_go_when_go_is_missing() {
     assert!(stderr.contains("grader go install"), "{stderr}");
 }
 
-/// Runs the unit tests of `backends/go/judge`, the part of the harness that is written in Go.
+/// Runs the unit tests of `grader/go/judge`, the part of the harness that is written in Go.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn unit_tests_of_the_go_harness_pass() {
     // Creating the test folder fills the build cache with Go's standard library.
     dir_with_go_course();
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../backends/go/judge");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("go/judge");
     let mut test = process::Command::new("go");
     test.args(["test", "-trimpath", "."]).current_dir(folder).env("GO111MODULE", "off");
     test.env("GOCACHE", target_dir().join("grader/go/build")).env("CGO_ENABLED", "0");

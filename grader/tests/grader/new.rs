@@ -288,7 +288,7 @@ fn link_command_repairs_a_broken_toolkit_symlink() {
 the package `my-raft` now uses the toolkit in `[..]`
 
 "#]]);
-    assert!(link.join("engine/harness/Cargo.toml").is_file());
+    assert!(link.join("labs/harness/Cargo.toml").is_file());
     assert_eq!(crate::files(&dir.path("my-raft")).len(), 10, "nothing else is left");
 
     fs::remove_file(&link).expect("removed");
@@ -345,12 +345,12 @@ fn installed_grader_unpacks_the_embedded_toolkit() {
     installed_grader(&dir, "new raft my-raft").assert().success();
     let toolkit = unpacked_toolkit(&dir);
     assert_eq!(fs::read_link(dir.path("my-raft/toolkit")).expect("a link"), toolkit);
-    assert!(toolkit.join("engine/harness/src/lib.rs").is_file());
+    assert!(toolkit.join("labs/harness/src/lib.rs").is_file());
 
-    let whole = fs::read(toolkit.join("engine/harness/src/lib.rs")).expect("a file");
-    fs::remove_file(toolkit.join("engine/harness/src/lib.rs")).expect("removed");
+    let whole = fs::read(toolkit.join("labs/harness/src/lib.rs")).expect("a file");
+    fs::remove_file(toolkit.join("labs/harness/src/lib.rs")).expect("removed");
     installed_grader(&dir, "link my-raft").assert().success();
-    assert_eq!(fs::read(toolkit.join("engine/harness/src/lib.rs")).expect("a file"), whole);
+    assert_eq!(fs::read(toolkit.join("labs/harness/src/lib.rs")).expect("a file"), whole);
 }
 
 #[test]

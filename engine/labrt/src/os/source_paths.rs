@@ -42,11 +42,11 @@ pub(super) fn is_in_engine_folder(file: &Path, folder: &str) -> bool {
 /// Returns whether `file` belongs to the code that tests a submission, or to a library that the
 /// toolkit provides to the submission.
 pub(super) fn is_judge_code(file: &Path) -> bool {
-    const JUDGE_CRATES: [&str; 5] = ["contracts", "harness", "labapi", "labkit", "node"];
+    const JUDGE_CRATES: [&str; 4] = ["contracts", "labapi", "labkit", "node"];
     let short_path = display_path(file);
     let lab_crate = short_path.strip_prefix("labs").ok().and_then(|lab| lab.iter().nth(1));
     path_in_submission(file).is_none()
-        && (["labrpc", "backends"].iter().any(|folder| short_path.starts_with(folder))
+        && (["labrpc", "labs/harness"].iter().any(|folder| short_path.starts_with(folder))
             || path_in_course(file).is_some()
             || lab_crate.is_some_and(|lab_crate| lab_crate == "api" || lab_crate == "suite")
             || JUDGE_CRATES.iter().any(|name| is_in_engine_folder(short_path, name)))

@@ -205,11 +205,11 @@ mod tests {
 
     #[test]
     fn search_does_not_treat_a_copy_of_the_grader_as_a_submission() {
-        let dependencies = "harness = { path = 'engine/harness' }\nraft = { path = 'raft' }\n";
+        let dependencies = "harness = { path = 'labs/harness' }\nraft = { path = 'raft' }\n";
         let toolkit = format!("[workspace.dependencies]\n{dependencies}");
         let copy = [
             ("toolkit/Cargo.toml", toolkit.as_str()),
-            ("toolkit/engine/harness/Cargo.toml", SUBMISSION),
+            ("toolkit/labs/harness/Cargo.toml", SUBMISSION),
             ("toolkit/contracts/Cargo.toml", "[package]\nname = 'contracts'\n"),
             ("toolkit/raft/Cargo.toml", SUBMISSION),
         ];

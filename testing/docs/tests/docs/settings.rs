@@ -27,7 +27,7 @@ pub(crate) fn describe_settings() -> String {
         "grader/core/src/settings.rs",
         "grader/core/src/settings/tables.rs",
         "grader/core/src/settings/download.rs",
-        "backends/go/src/settings.rs",
+        "grader/go/src/settings.rs",
     ];
     let source =
         sources.map(|file| fs::read_to_string(repository_root().join(file)).expect("the source"));

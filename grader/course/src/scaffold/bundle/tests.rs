@@ -41,7 +41,6 @@ fn unpack_to_temp_dir() -> tempfile::TempDir {
 /// The paths that the embedded archive may contain. A new part of the workspace must be added
 /// to this list before it can be embedded.
 const ALLOWED_PATHS: [&str; 24] = [
-    "backends",
     "classroom",
     "docs",
     "engine",
@@ -49,6 +48,7 @@ const ALLOWED_PATHS: [&str; 24] = [
     "labrpc",
     "labs/bank/api",
     "labs/bank/suite",
+    "labs/harness",
     "labs/kv/api",
     "labs/kv/suite",
     "labs/mapreduce/api",
@@ -122,8 +122,8 @@ fn repacking_the_unpacked_archive_gives_the_same_files() {
 #[test]
 fn unpack_rewrites_only_the_damaged_file() {
     let folder = unpack_to_temp_dir();
-    let damaged = folder.path().join("engine/harness/Cargo.toml");
-    let untouched = folder.path().join("engine/harness/src/lib.rs");
+    let damaged = folder.path().join("labs/harness/Cargo.toml");
+    let untouched = folder.path().join("labs/harness/src/lib.rs");
     let original = std::fs::read(&damaged).expect("a file");
     let time = modified(&untouched);
     assert!(embedded::matches_folder(folder.path()));
