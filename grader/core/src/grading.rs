@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use backend::harness::UNGRADED_TESTS;
+use grader_base::harness::UNGRADED_TESTS;
 use jiff::Timestamp;
 use protocol::{Clock, Isolation, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};

@@ -29,8 +29,8 @@
 //! | [`package`] | identifies the Rust package of a submission |
 //! | [`trace`] | reads the trace of a run |
 //!
-//! The [build cache](backend::cache), error types, terminal output and machine checks are in the
-//! crate [`backend`].
+//! The [build cache](grader_base::cache), error types, terminal output and machine checks are in
+//! the crate [`grader_base`].
 
 #![allow(
     clippy::disallowed_methods,
@@ -62,6 +62,6 @@ pub mod session;
 pub mod settings;
 pub mod trace;
 
-use backend::{exit, files, machine, process, signals, terminal};
+use grader_base::{exit, files, machine, process, signals, terminal};
 use reports::suggest;
 use shared_features as _;

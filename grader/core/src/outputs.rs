@@ -13,7 +13,7 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use go_labs::settings::Disputes;
+use grader_go::settings::Disputes;
 use reports::classroom50::{self, About};
 use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};

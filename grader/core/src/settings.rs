@@ -16,7 +16,7 @@ mod wording;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-pub use go_labs::settings::GoSettings;
+pub use grader_go::settings::GoSettings;
 use protocol::{Clock, Limits, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};

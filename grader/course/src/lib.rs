@@ -28,7 +28,7 @@ pub mod proof;
 pub mod scaffold;
 pub mod workers;
 
-use backend::{exit, files, machine, signals, terminal};
+use grader_base::{exit, files, machine, signals, terminal};
 use grader_core::{
     build, cli, embedded, grading, lab, language, package, plan, progress, session, settings,
 };

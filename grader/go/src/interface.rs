@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use backend::interface::{Build, Buildable, Find, List};
 use confine::walk;
+use grader_base::interface::{Build, Buildable, Find, List};
 use protocol::Catalogue;
 use reports::model::TestReport;
 use sha2::Sha256;

@@ -36,9 +36,9 @@ pub mod scenarios;
 pub mod settings;
 mod wrong_value;
 
-use backend::{
+pub use course_races::Spared;
+use grader_base::{
     cache, diagnosis, exit, files, harness, machine, process, refusal, signals, terminal,
 };
-pub use course_races::Spared;
 use handin::folders;
 pub use interface::CourseTests;

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use backend::settings::word;
 use confine::Sandbox;
+use grader_base::settings::word;
 use serde::{Deserialize, Deserializer, de};
 
 use crate::date::StartDate;

@@ -4,8 +4,8 @@ use std::env;
 use std::time::Instant;
 
 use confine::Sandbox;
-use go_labs::CourseTests;
-use go_labs::build::network::uses_ports;
+use grader_go::CourseTests;
+use grader_go::build::network::uses_ports;
 use reports::Shard;
 
 use crate::build::artifacts::{Artifacts, BuildFor};

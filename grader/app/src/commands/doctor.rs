@@ -8,9 +8,9 @@ use std::process::Command;
 
 use anstyle::{AnsiColor, Style};
 use anyhow::ensure;
-use backend::cache::{self, Cache};
 use confine::{Mode, children};
-use go_labs::build::toolchain;
+use grader_base::cache::{self, Cache};
+use grader_go::build::toolchain;
 use protocol::{Clock, harmless};
 use reports::units::plural;
 use rustix::fs::{Access, access, statvfs};

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use backend::interface::List;
-use go_labs::CourseTests;
-use go_labs::build::install;
-use go_labs::plan::course::Course;
+use grader_base::interface::List;
 use grader_course::grading_time::Platform;
+use grader_go::CourseTests;
+use grader_go::build::install;
+use grader_go::plan::course::Course;
 use reports::units;
 
 use crate::build::go::GoCourse;

@@ -1,7 +1,7 @@
 //! Implements `grader list`, which prints the available suites and tests.
 
 use anstyle::Style;
-use go_labs::plan::course::Course;
+use grader_go::plan::course::Course;
 use protocol::{Catalogue, Isolation, Limits, NamedLimit, SuiteInfo, TestInfo, harmless};
 use reports::terminal::labelled;
 

@@ -164,7 +164,7 @@ fn run_and_explain(
         return Err(interrupt.stop());
     }
     if result.failure().is_some() {
-        backend::cache::restart_if_programs_are_damaged();
+        grader_base::cache::restart_if_programs_are_damaged();
     }
     runner::explain_failure(program, request, allowance, interrupt.cancel(), &mut result);
     Ok(result)
@@ -196,7 +196,7 @@ fn select_program(
     planned: &mut PlannedTest,
 ) -> Result<Program> {
     if args.scenario.is_some() && source.go_package().is_some() {
-        planned.allowance = go_labs::scenarios::allowance();
+        planned.allowance = grader_go::scenarios::allowance();
         return Ok(go::scenario_player(harness, args.scenario.as_ref())?.program());
     }
     Ok(harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program()))

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
-use backend::cache;
+use grader_base::cache;
 use protocol::test_setup::{LINKED_MARKER, SETUP_MARKER, TestSetup};
 use protocol::{Isolation, NODE_MARKER, NodeProgram};
 
@@ -107,8 +107,8 @@ fn write_launcher(
         start = format!("export {NODE_MARKER}={}\n{start}", quoted(&serde_json::to_string(node)?)?);
     }
     let digest = build::digest_by(|hash| {
-        backend::interface::add(hash, &setup);
-        backend::interface::add(hash, &start);
+        grader_base::interface::add(hash, &setup);
+        grader_base::interface::add(hash, &start);
     });
     let folder = cache_dir.join(format!("tests-{digest}"));
     cache::hold_until_exit(&folder);

@@ -14,9 +14,9 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 use std::{fs, io};
 
-use backend::work::{File, Files, Rules};
 use class_import_export::unpack::workspace::Workspace;
 use confine::walk;
+use grader_base::work::{File, Files, Rules};
 use grader_core::plan::submission::Source;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

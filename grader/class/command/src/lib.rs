@@ -119,7 +119,7 @@ mod terms;
 #[cfg(test)]
 mod tests;
 
-use backend::{exit, files, machine, signals, terminal};
+use grader_base::{exit, files, machine, signals, terminal};
 use grader_core::{build, cli, grading, session, settings};
 use grader_course::{intake, proof, workers};
 use reports::suggest;

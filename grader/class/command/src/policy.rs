@@ -14,7 +14,7 @@ use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::{Ledger, Owner};
 use class_ledger::policy::{Policy, Student};
 use class_ledger::stored_keys;
-use go_labs::plan::course::Course;
+use grader_go::plan::course::Course;
 use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
 use reports::score::Score;

@@ -3,8 +3,8 @@
 use class_import_export::package::finder::Finder as _;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
-use go_labs::plan::handed_in::DEPTH;
 use grader_core::plan::submission::Source as Package;
+use grader_go::plan::handed_in::DEPTH;
 
 use crate::build;
 use crate::copies::{CopyStore, Origin};

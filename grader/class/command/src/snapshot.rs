@@ -8,10 +8,10 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use backend::work::{File, Files, Rules, is_clutter};
 use confine::walk::{Entry, Walk};
-use go_labs::plan::{handed_in, is_source};
+use grader_base::work::{File, Files, Rules, is_clutter};
 use grader_core::plan::submission::Source;
+use grader_go::plan::{handed_in, is_source};
 
 use crate::build::manifest::Manifest;
 use crate::build::sources::Sources;

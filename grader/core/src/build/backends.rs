@@ -1,14 +1,14 @@
 //! Selects the builder for each kind of submission, and implements the backend
-//! [interface](backend::interface) for these kinds. The implementation for labs in Go is in a
+//! [interface](grader_base::interface) for these kinds. The implementation for labs in Go is in a
 //! separate crate.
 
 use std::ffi::OsString;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-use backend::interface::{Build, Buildable, List, add};
-use backend::work::{Files, Rules};
-use go_labs::build::GoBuilder;
+use grader_base::interface::{Build, Buildable, List, add};
+use grader_base::work::{Files, Rules};
+use grader_go::build::GoBuilder;
 use protocol::{Catalogue, Isolation};
 use reports::model::TestReport;
 use sha2::Sha256;
@@ -71,7 +71,7 @@ impl<'a> BuildContext<'a> {
     pub fn build(self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
         let result = self.build_with_backend(source, needs);
         if result.as_ref().ok().is_none_or(|harness| !harness.unbuilt.is_empty()) {
-            backend::cache::restart_if_damaged();
+            grader_base::cache::restart_if_damaged();
         }
         result
     }

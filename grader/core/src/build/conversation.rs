@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use backend::harness::{Harness, place, request};
+use grader_base::harness::{Harness, place, request};
 use protocol::{Catalogue, Clock, EXAMPLES, GREETING, Request, SuiteInfo, SuiteKind};
 use reports::github::Mistake;
 use runner::{Allowance, Ending, Program, RunResult, run_once};

@@ -164,7 +164,7 @@ impl FeatureSelection {
 /// arrives first.
 fn wait_for_lock(file: &File) -> io::Result<()> {
     let mut activity = None;
-    backend::signals::wait_for_lock(|| {
+    grader_base::signals::wait_for_lock(|| {
         let result = file.try_lock();
         if matches!(result, Err(TryLockError::WouldBlock)) && activity.is_none() {
             activity

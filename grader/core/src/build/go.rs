@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use backend::interface::List;
-use go_labs::CourseTests;
-use go_labs::build::GoBuilder;
-use go_labs::scenarios::{self, SNAPSHOTS};
+use grader_base::interface::List;
+use grader_go::CourseTests;
+use grader_go::build::GoBuilder;
+use grader_go::scenarios::{self, SNAPSHOTS};
 use protocol::{Catalogue, SuiteInfo, SuiteKind};
 use reports::model::TestReport;
 use runner::Adjustment;

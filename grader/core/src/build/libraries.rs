@@ -9,7 +9,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use backend::interface::add;
+use grader_base::interface::add;
 use sha2::{Digest, Sha256};
 
 use super::cache::{self, short_name};

@@ -16,7 +16,7 @@ mod reader;
 
 use std::path::{Path, PathBuf};
 
-pub(crate) use backend::refusal::Refusal;
+pub(crate) use grader_base::refusal::Refusal;
 use toml::de::DeTable;
 
 use self::reader::{Reader, Table};

@@ -37,7 +37,7 @@
 //! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 //!
-//! The build cache, which stores what these modules build, is the module [`backend::cache`].
+//! The build cache, which stores what these modules build, is the module [`grader_base::cache`].
 
 mod allowed;
 pub mod artifacts;
@@ -80,10 +80,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use backend::harness::{Harness, Needs};
-use backend::harness::{adopt_orphans, place};
-use backend::{cache, diagnosis};
 use confine::{Placed, Sandbox};
+pub use grader_base::harness::{Harness, Needs};
+use grader_base::harness::{adopt_orphans, place};
+use grader_base::{cache, diagnosis};
 use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
 use reports::remarks::{Note, Subject};
 use runner::{Judge, Program};
@@ -155,7 +155,7 @@ pub(crate) fn run_inputs(harness: &Harness, source: &Source) -> BTreeMap<String,
 pub fn digest(source: Result<&Source, &NoPackage>) -> String {
     digest_by(|hash| match source {
         Ok(source) => source.hash(hash),
-        Err(NoPackage(reason)) => backend::interface::add(hash, reason),
+        Err(NoPackage(reason)) => grader_base::interface::add(hash, reason),
     })
 }
 
@@ -188,7 +188,7 @@ pub fn settings_hash(settings: &crate::settings::Settings) -> Result<Option<Stri
     let mut limits = crate::plan::limits::LimitRules::new(protocol::Limits::default(), settings);
     limits.set_suite_time_limit(settings.suite_time_limit);
     let text = course_hash(&settings.build)?.unwrap_or_default() + &limits.to_string();
-    Ok((!text.is_empty()).then(|| digest_by(|hash| backend::interface::add(hash, &text))))
+    Ok((!text.is_empty()).then(|| digest_by(|hash| grader_base::interface::add(hash, &text))))
 }
 
 /// Adds the exploration suite to `catalogue`. The grader itself generates the random scenarios of

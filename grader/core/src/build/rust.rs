@@ -11,7 +11,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use backend::refusal::refused;
+use grader_base::refusal::refused;
 use protocol::{Isolation, Locks};
 use sha2::{Digest, Sha256};
 
@@ -196,7 +196,7 @@ impl RustBuilder<'_> {
     /// Returns the cache key of a program, which is a hash of all its inputs.
     fn cache_key(&self, inputs: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
-        let mut add = |bytes: &[u8]| backend::interface::add(&mut hash, bytes);
+        let mut add = |bytes: &[u8]| grader_base::interface::add(&mut hash, bytes);
         add(&[CACHE_KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
         if self.for_debugger {
             add(DEBUGGER_FLAGS.concat().as_bytes());

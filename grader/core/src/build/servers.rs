@@ -7,12 +7,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use backend::work::{self, Files};
 use confine::files::Unreadable;
 use confine::place::{is_public, open_folder};
 use confine::protection::Kind;
 use confine::{Protection, Sandbox};
-use go_labs::build::{library, servers as go};
+use grader_base::work::{self, Files};
+use grader_go::build::{library, servers as go};
 use protocol::{NodeCommand, cut, harmless};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;

@@ -9,9 +9,9 @@ use std::ffi::OsStr;
 
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, LeftOut, Rules};
 use confine::files::Unreadable;
 use confine::walk::Entry;
+use grader_base::work::{Files, LeftOut, Rules};
 
 use super::manifest::names::{PLAIN_PATH_RULE, is_plain_path};
 use super::manifest::{Manifest, Refusal, inherited_edition};

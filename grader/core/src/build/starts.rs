@@ -15,10 +15,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
-use backend::work::{self, Files};
 use confine::place::open_folder;
 use confine::walk::Entry;
 use confine::{Limits, Rules, children};
+use grader_base::work::{self, Files};
 use protocol::{Clock, GREETING, NodeCommand};
 use runner::Program;
 use runner::budget::Budget;

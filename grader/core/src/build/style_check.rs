@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use backend::refusal::refused;
+use grader_base::refusal::refused;
 use style::{ToolError, ToolOutput, tools};
 
 use super::builder::RustBuilder;

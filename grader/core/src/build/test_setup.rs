@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use backend::harness::{adopt_orphans, place};
+use grader_base::harness::{adopt_orphans, place};
 use protocol::test_setup::{TestOverrides, TestSetup};
 use protocol::{Catalogue, Limits, SuiteInfo, SuiteKind};
 

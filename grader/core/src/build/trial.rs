@@ -1,8 +1,8 @@
 //! Checks that the machine works by building known-good submissions in Rust and in other languages.
-//! Such a check is called a [trial](backend::trial).
+//! Such a check is called a [trial](grader_base::trial).
 
-pub use backend::trial::blame;
-use backend::trial::{attempt, write};
+pub use grader_base::trial::blame;
+use grader_base::trial::{attempt, write};
 use reports::Report;
 
 use super::builder::RustBuilder;

@@ -31,7 +31,7 @@ pub enum GoCommand {
         /// The version of Go to install, such as 1.27
         ///
         /// The version must be one that `grader` supports.
-        #[arg(default_value = go_labs::build::install::VERSION)]
+        #[arg(default_value = grader_go::build::install::VERSION)]
         version: String,
     },
     /// Create a Gradescope autograder from the course's tests and grader.toml

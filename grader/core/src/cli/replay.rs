@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use go_labs::date::StartDate;
+use grader_go::date::StartDate;
 use protocol::mark::Mark;
 use scenario::Scenario;
 

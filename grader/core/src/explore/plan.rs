@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use go_labs::scenarios::{SERVERS, SUPPORTED_FAULTS as GO_FAULTS};
+use grader_go::scenarios::{SERVERS, SUPPORTED_FAULTS as GO_FAULTS};
 use protocol::{Isolation, Policy};
 use reports::Shard;
 use reports::terms::{self, Terms};

@@ -121,7 +121,7 @@ impl<'a> ExploreWorkers<'a> {
         let player = go::explorer(harness);
         let (allowance, contract_kinds) = if let Some(player) = player {
             (
-                go_labs::scenarios::allowance(),
+                grader_go::scenarios::allowance(),
                 player.catalogue.explorers.clone().unwrap_or_default(),
             )
         } else {

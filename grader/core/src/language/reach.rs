@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use backend::work::File;
+use grader_base::work::File;
 
 use super::syntax::{Names, Syntax, words};
 

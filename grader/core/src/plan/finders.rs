@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use backend::interface::Find;
+use grader_base::interface::Find;
 
 use super::command::ServerSpec;
 use super::search::{Found, MANIFEST, below, find_all};

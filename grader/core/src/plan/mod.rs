@@ -21,11 +21,11 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use backend::cache::{self, Cache};
 use confine::Sandbox;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
-use go_labs::build::GoBuilder;
-use go_labs::date::StartDate;
+use grader_base::cache::{self, Cache};
+use grader_go::build::GoBuilder;
+use grader_go::date::StartDate;
 use protocol::{Catalogue, SuiteKind};
 use reports::Shard;
 
@@ -169,7 +169,7 @@ impl BaseConfig {
         interrupt: &'a Interrupt,
         show_progress: bool,
     ) -> Result<GoBuilder<'a>> {
-        let base = go_labs::settings::Base {
+        let base = grader_go::settings::Base {
             settings: self.settings.go.clone(),
             allow_unsafe: self.settings.build.allow_unsafe,
             sandbox: self.sandbox.clone(),

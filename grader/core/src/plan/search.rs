@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use go_labs::plan::handed_in;
+use grader_go::plan::handed_in;
 pub use handin::Found;
 use handin::folders::{MAX_FOLDERS, files_below};
 pub use handin::folders::{below, folders};

@@ -4,11 +4,11 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use anyhow::Error;
-use backend::interface::Buildable;
 use confine::walk;
-use go_labs::plan::course::Course;
-pub use go_labs::plan::package::GoPackage;
-use go_labs::plan::{TEST, handed_in};
+use grader_base::interface::Buildable;
+use grader_go::plan::course::Course;
+pub use grader_go::plan::package::GoPackage;
+use grader_go::plan::{TEST, handed_in};
 use reports::{remarks, replay};
 
 use crate::exit::{Result, Stop};

@@ -4,8 +4,8 @@
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
-use backend::cache::storage_error;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
+use grader_base::cache::storage_error;
 use toml::Table;
 
 use crate::embedded;
@@ -112,7 +112,7 @@ impl Toolkit {
         folder.join("Cargo.toml").is_file().then_some((name, folder))
     }
 
-    /// Returns the root folder of the [build cache](backend::cache) for this toolkit.
+    /// Returns the root folder of the [build cache](grader_base::cache) for this toolkit.
     pub fn cache_root(&self) -> PathBuf {
         self.target_dir().join("grader")
     }

@@ -9,7 +9,7 @@
 //!
 //! Other commands show one bar or spinner. They use [`Progress`] and
 //! [`Activity`](crate::terminal::Activity) directly, which are defined in the file
-//! `terminal/progress.rs` of the crate [`backend`].
+//! `terminal/progress.rs` of the crate [`grader_base`].
 
 mod bars;
 mod key_listener;

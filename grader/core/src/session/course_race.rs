@@ -6,7 +6,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use go_labs::Spared;
+use grader_go::Spared;
 use protocol::{Failure, Request};
 use reports::model::{FailureGroup, TestReport};
 use runner::{Allowance, CancelToken, Program, RunResult};

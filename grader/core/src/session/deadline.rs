@@ -73,7 +73,7 @@ impl Deadline {
     /// Returns the time that is left for builds and runs.
     pub(crate) fn remaining(self) -> Duration {
         let used = if self.is_for_platform {
-            self.start.elapsed() + backend::cache::time_before_restart() + self.writing_time()
+            self.start.elapsed() + grader_base::cache::time_before_restart() + self.writing_time()
         } else {
             stall::elapsed(self.start)
         };

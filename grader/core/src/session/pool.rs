@@ -131,7 +131,7 @@ fn run_job<W: RunSource>(
     let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
         let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
         if result.failure().is_some() {
-            backend::cache::restart_if_programs_are_damaged();
+            grader_base::cache::restart_if_programs_are_damaged();
         }
         holder.add_cpu_time(used.cpu);
         cpu_time.set(cpu_time.get().saturating_add(used.cpu));

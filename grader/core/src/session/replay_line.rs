@@ -14,7 +14,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use confine::Mode;
-use go_labs::date::StartDate;
+use grader_go::date::StartDate;
 use protocol::mark::Mark;
 use protocol::{Clock, Isolation, Limits, Policy};
 use reports::replay;

@@ -13,7 +13,7 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use go_labs::settings::Disputes;
+use grader_go::settings::Disputes;
 use protocol::{Clock, FailureKind, Request};
 use reports::model::TestReport;
 use reports::remarks::Subject;

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 use anyhow::{Result, anyhow};
-pub(super) use backend::settings::word;
+pub(super) use grader_base::settings::word;
 use protocol::{cut, harmless};
 use serde::de::{self, Deserialize, DeserializeOwned, Deserializer};
 

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, LeftOut, Rules};
 use confine::Sandbox;
 use confine::files::Unreadable;
+use grader_base::work::{Files, LeftOut, Rules};
 use protocol::harmless;
 
 use crate::language::reach::{self, TextFiles, text_files};

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use backend::interface::Find;
 use class_import_export::package::finder::{self, Finds};
 use class_import_export::unpack::workspace::Workspace;
-use go_labs::plan::course::Course;
-use go_labs::plan::handed_in;
+use grader_base::interface::Find;
+use grader_go::plan::course::Course;
+use grader_go::plan::handed_in;
 use protocol::harmless;
 
 use super::digests::Digests;

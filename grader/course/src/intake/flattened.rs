@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use backend::work::File;
+use grader_base::work::File;
 
 use super::starter::PackageFiles;
 use crate::language::reach::{self, TextFiles, text_files};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use backend::work::{File, Files, Rules, is_clutter};
 use confine::walk::Entry;
+use grader_base::work::{File, Files, Rules, is_clutter};
 use regex_lite::Regex;
 
 use super::overlay::newest_copies;

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use backend::work::{File, Files, Rules};
 use class_import_export::file_name::without_copy_number;
+use grader_base::work::{File, Files, Rules};
 
 use super::flattened;
 use super::starter::{
@@ -214,8 +214,8 @@ pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Opti
     });
     let is_editable = |path: &&Path| {
         let is_lab = |folder: &Path| labs().any(|lab| lab.inside() == folder);
-        go_labs::plan::is_source(path)
-            && !path.to_string_lossy().ends_with(go_labs::plan::TEST)
+        grader_go::plan::is_source(path)
+            && !path.to_string_lossy().ends_with(grader_go::plan::TEST)
             && path.parent().is_some_and(|folder| is_lab(folder) || course.is_written(folder))
             && !course.folder.join(path).exists()
     };

@@ -11,8 +11,8 @@ use class_import_export::upload::Upload;
 use class_ledger::hand_in::Assumptions;
 use confine::walk;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
-use go_labs::plan::TEST;
-use go_labs::plan::course::Course;
+use grader_go::plan::TEST;
+use grader_go::plan::course::Course;
 
 use super::digests::Digests;
 use super::finder::{Finder, SubmissionKind};
@@ -103,15 +103,15 @@ fn read_upload(
     unpacked: &Path,
 ) -> Result<UploadContents<Source>> {
     let workspace = Workspace::new(unpacked).part(&real_path.to_string_lossy());
-    backend::cache::hold_until_exit(workspace.path());
-    backend::cache::remove_if_damaged(workspace.path());
+    grader_base::cache::hold_until_exit(workspace.path());
+    grader_base::cache::remove_if_damaged(workspace.path());
     let reader = Reader { finder, assumptions: &Assumptions::new(), has_one_row: false };
     let opened =
         reader.read(&Upload::named(PathBuf::new(), real_path.to_owned()), real_path, &workspace);
     // This fails if nothing had to be unpacked, because the folder then does not exist.
-    let _ = backend::cache::record_files(workspace.path());
+    let _ = grader_base::cache::record_files(workspace.path());
     if opened.is_err() {
-        backend::cache::check_folder(unpacked, "XDG_CACHE_HOME")?;
+        grader_base::cache::check_folder(unpacked, "XDG_CACHE_HOME")?;
     }
     let mut opened = opened?;
     if !opened.has_row_each {

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use backend::work::{File, Files, Rules};
 use class_import_export::unpack::workspace::Workspace;
+use grader_base::work::{File, Files, Rules};
 use protocol::harmless;
 use reports::remarks;
 use sha2::{Digest, Sha256};
@@ -77,7 +77,7 @@ impl Starters {
             ))
         };
         let course_files = Files::read(folder, Rules::default()).taken;
-        let is_go = |file: &PathBuf| go_labs::plan::is_source(file);
+        let is_go = |file: &PathBuf| grader_go::plan::is_source(file);
         let is_rust = folder.join(Manifest::FILE).exists();
         if let Some(Err(reason)) = ServerSpec::from_manifest(folder) {
             return Err(usage_error(format!("{reason:#}")));
@@ -203,7 +203,7 @@ fn content_stamp(contents: PackageFiles) -> String {
     let (mut files, mut hash) = (Files::default(), Sha256::new());
     files.taken = contents;
     files.add_to(&mut hash);
-    backend::cache::short_name(hash)
+    grader_base::cache::short_name(hash)
 }
 
 impl Starter {

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use backend::work::File;
 use confine::walk;
+use grader_base::work::File;
 use handin::folders::files_below;
 
 use super::starter::list_paths;
@@ -103,7 +103,7 @@ fn go_lab_sources(package: &GoPackage) -> Vec<PathBuf> {
         let text = files::text(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
         syntax::package_name(&text) == Some("main")
     };
-    files.retain(|file| go_labs::plan::is_source(file));
+    files.retain(|file| grader_go::plan::is_source(file));
     if !files.iter().all(|file| is_program(file)) {
         files.retain(|file| !is_program(file));
     }

@@ -4,9 +4,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, Rules};
-use go_labs::build::carried::Carried;
-use go_labs::plan::course::Course;
+use grader_base::work::{Files, Rules};
+use grader_go::build::carried::Carried;
+use grader_go::plan::course::Course;
 use minijinja::context;
 use toml::{Table, Value};
 

@@ -4,9 +4,9 @@ use std::io::{self, Cursor, Write};
 use std::path::Path;
 
 use clap::ValueEnum;
-use go_labs::build::network::uses_ports;
-use go_labs::plan::is_source;
-use go_labs::plan::syntax::GoFile;
+use grader_go::build::network::uses_ports;
+use grader_go::plan::is_source;
+use grader_go::plan::syntax::GoFile;
 use minijinja::context;
 use zip::CompressionMethod::{Deflated, Stored};
 use zip::ZipWriter;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, Rules};
+use grader_base::work::{Files, Rules};
 use protocol::Catalogue;
 use toml::{Table, Value};
 

@@ -143,7 +143,7 @@ impl<'a> Installer<'a> {
             debian => debian.map(|debian| context! {
                 program => debian.program, oldest => debian.min_version, packages => debian.packages
             }),
-            go => needs_go.then_some(go_labs::build::install::VERSION),
+            go => needs_go.then_some(grader_go::build::install::VERSION),
             optimized => false,
             copy => false,
             ..self.template_values()

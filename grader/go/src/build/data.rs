@@ -6,8 +6,8 @@ use std::fs;
 use std::io::{self, Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, Rules};
 use confine::walk::{self, Entry};
+use grader_base::work::{Files, Rules};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 

@@ -1,7 +1,7 @@
 //! Identifies what a stored result depends on: the submitted files, the course's tests and the
 //! settings of the build.
 
-use backend::work;
+use grader_base::work;
 use sha2::{Digest, Sha256};
 
 use super::GoBuilder;

@@ -1,9 +1,9 @@
-//! Builds and runs a known-good sample lab, to [check that the machine works](backend::trial).
+//! Builds and runs a known-good sample lab, to [check that the machine works](grader_base::trial).
 
 use std::collections::BTreeMap;
 
-use backend::harness::request;
-use backend::trial;
+use grader_base::harness::request;
+use grader_base::trial;
 use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Clock, FailureKind, Request};
 use runner::{Allowance, Ending, run_once};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
-use backend::harness::UNGRADED_TESTS;
+use grader_base::harness::UNGRADED_TESTS;
 
 use super::script::{self, lowercase_words};
 use super::{has_tests, is_skipped_by_go, sorted_entries};

@@ -1,6 +1,6 @@
 //! Tests `grader go install`. A shell script replaces pip, so the tests download nothing.
 
-use go_labs::build::install::VERSION;
+use grader_go::build::install::VERSION;
 use needs::needs;
 use snapbox::cmd::Command;
 

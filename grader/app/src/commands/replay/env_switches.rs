@@ -20,7 +20,7 @@ const MAX_DIGITS: usize = 3;
 pub(super) fn forwarded_variables(source: &Source) -> Vec<String> {
     let Source::Go(package) = source else { return Vec::new() };
     let mut forwarded = Vec::new();
-    for name in go_labs::build::variables::read_by(package) {
+    for name in grader_go::build::variables::read_by(package) {
         let is_valid_name =
             name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
         match env::var(&name) {

@@ -7,13 +7,13 @@
 
 use std::path::{Path, PathBuf};
 
-use backend::work::{File, Files, LeftOut, Rules};
 use class_import_export::member::Member;
 use class_import_export::unpack::edits::{Edit, hashes};
 use class_import_export::unpack::workspace::UploadPlace;
 use class_ledger::decide::Decision;
 use class_ledger::grade::{Counted, Grade};
 use class_ledger::ledger::Ledger;
+use grader_base::work::{File, Files, LeftOut, Rules};
 use grader_core::plan::submission::Source as Package;
 use protocol::harmless;
 use reports::remarks;

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use backend::work::{Files, Rules};
 use class_import_export::stored;
 use class_import_export::unpack::edits::{Hashes, hashes};
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
 use confine::walk;
+use grader_base::work::{Files, Rules};
 use jiff::Timestamp;
 use protocol::harmless;
 use reports::class::HandedIn;

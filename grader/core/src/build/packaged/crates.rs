@@ -58,7 +58,7 @@ pub(in crate::build) fn unpack_if_compatible(
         }
         // Print no warning if the cache is full or read-only. The build from source, which comes
         // next, reports the problem with the cache.
-        Err(_) if backend::cache::check().is_err() => None,
+        Err(_) if grader_base::cache::check().is_err() => None,
         Err(error) => {
             terminal::warn(&format!(
                 "cannot use the precompiled libraries in `grader`: {error}. The libraries will be \

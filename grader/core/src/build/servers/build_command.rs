@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use backend::harness::TOOL_LIMITS;
 use confine::files::Links;
 use confine::walk::Walk;
 use confine::{Job, Rules, Sandbox, children};
-use go_labs::build::library;
+use grader_base::harness::TOOL_LIMITS;
+use grader_go::build::library;
 use protocol::{NodeCommand, cut};
 use runner::budget::Budget;
 

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use backend::work::{File, Files};
+use grader_base::work::{File, Files};
 use protocol::CONVERSATION;
 use runner::Allowance;
 

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::Stdio;
 
-use backend::work::Files;
+use grader_base::work::Files;
 
 use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
 use crate::language::reach;

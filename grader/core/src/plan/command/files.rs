@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use backend::work::{File, Files, Rules, is_clutter};
 use confine::walk::Entry;
+use grader_base::work::{File, Files, Rules, is_clutter};
 
 use super::ServerSpec;
 use crate::language::syntax::{Syntax, words};

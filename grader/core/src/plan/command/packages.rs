@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use backend::work::{Files, Rules, is_clutter};
 use confine::walk::{self, Entry};
+use grader_base::work::{Files, Rules, is_clutter};
 use protocol::harmless;
 use reports::remarks::listed;
 

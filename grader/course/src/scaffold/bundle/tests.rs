@@ -147,7 +147,7 @@ fn new_package_cannot_have_the_name_of_a_bundled_crate() {
         .collect();
     assert!(crates.contains("harness"), "{crates:?}");
     // Packages may use these names, because only the `grader` command links these crates.
-    let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
+    let free = ["classroom", "handin", "jepsen", "recording"];
     let is_free = |name: &str| {
         free.contains(&name) || name.starts_with("grader-") || name.starts_with("class-")
     };
