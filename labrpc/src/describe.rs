@@ -75,7 +75,7 @@ pub(crate) fn encode<T: Serialize + ?Sized>(
     value: &T,
     method: &str,
     filter: Option<Filter>,
-) -> Result<Vec<u8>, postcard::Error> {
+) -> Result<Vec<u8>, codec::CodecError> {
     let payload = codec::encode(value)?;
     if !filter.is_some_and(|selects| selects(method, type_name::<T>())) {
         return Ok(payload);

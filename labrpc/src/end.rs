@@ -134,15 +134,14 @@ impl ClientEnd {
         A: Serialize + ?Sized,
         R: DeserializeOwned,
     {
-        let request = describe::encode(args, method, self.description_filter).map_err(|error| {
-            RpcError::not_encodable::<A>(method, MessageKind::Arguments, &error)
-        })?;
+        let request = describe::encode(args, method, self.description_filter)
+            .map_err(|error| RpcError::not_encodable::<A>(method, MessageKind::Arguments, error))?;
         let location = Some(Location::caller());
         let reply = Call { awaits: "the reply to an RPC", at: location }
             .during(|| self.exchange(method, request));
         let decode = |reply: Vec<u8>| {
             codec::decode(&reply)
-                .map_err(|error| RpcError::not_decodable::<R>(method, MessageKind::Reply, &error))
+                .map_err(|error| RpcError::not_decodable::<R>(method, MessageKind::Reply, error))
         };
         reply.and_then(decode).inspect_err(|error| error.keep_as_clue(location))
     }
@@ -190,7 +189,7 @@ impl ClientEnd {
         match describe::encode(args, method, self.description_filter) {
             Ok(request) => self.post(method, request),
             Err(error) => {
-                panic!("{}", RpcError::not_encodable::<A>(method, MessageKind::Arguments, &error))
+                panic!("{}", RpcError::not_encodable::<A>(method, MessageKind::Arguments, error))
             }
         }
     }

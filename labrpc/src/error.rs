@@ -6,6 +6,8 @@ use std::panic::Location;
 use labrt::diagnosis::{self, Clue};
 use protocol::hint::Part;
 
+use crate::codec::CodecError;
+
 /// The reason why an RPC did not return a reply.
 ///
 /// ```
@@ -92,7 +94,7 @@ impl RpcError {
     pub(crate) fn not_encodable<T: ?Sized>(
         method: &str,
         kind: MessageKind,
-        cause: &postcard::Error,
+        cause: CodecError,
     ) -> Self {
         Self::Codec(format!(
             "cannot encode the {} of the RPC `{method}` (type `{}`): {cause}",
@@ -102,11 +104,7 @@ impl RpcError {
     }
 
     /// Creates the error for bytes that cannot be decoded as a `T`.
-    pub(crate) fn not_decodable<T>(
-        method: &str,
-        kind: MessageKind,
-        cause: &postcard::Error,
-    ) -> Self {
+    pub(crate) fn not_decodable<T>(method: &str, kind: MessageKind, cause: CodecError) -> Self {
         Self::Codec(format!(
             "cannot decode the {} of the RPC `{method}` as the type `{}`: {cause}",
             kind.noun(),

@@ -118,10 +118,10 @@ impl Service {
         let full_name = name.clone();
         let handler = Arc::new(move |sender, request: &[u8], filter| {
             let args = codec::decode(request).map_err(|error| {
-                RpcError::not_decodable::<A>(&full_name, MessageKind::Arguments, &error)
+                RpcError::not_decodable::<A>(&full_name, MessageKind::Arguments, error)
             })?;
             describe::encode(&handle(sender, args)?, &full_name, filter).map_err(|error| {
-                RpcError::not_encodable::<R>(&full_name, MessageKind::Reply, &error)
+                RpcError::not_encodable::<R>(&full_name, MessageKind::Reply, error)
             })
         });
         self.add_method(Method { name, handler })

@@ -80,7 +80,7 @@ fn start(bencher: Bencher<'_, '_>, length: u64) {
 fn encoding_anew(bencher: Bencher<'_, '_>, length: u64) {
     let (persister, log) = (Persister::new(), vec![entry(); length as usize]);
     bencher.bench_local(|| {
-        let bytes = postcard::to_stdvec(black_box(&(1_u64, Some(0_usize), &log)));
+        let bytes = postcard::to_vec(black_box(&(1_u64, Some(0_usize), &log)));
         persister.save(bytes.expect("a log can be encoded"));
     });
 }

@@ -57,13 +57,12 @@ pub(crate) struct CorruptImage {
     /// Byte offset at which the undecodable part starts.
     offset: usize,
     size: usize,
-    error: postcard::Error,
 }
 
 impl fmt::Display for CorruptImage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { offset, size, error } = self;
-        write!(f, "the saved state is corrupt at byte {offset} of {size}: {error}")
+        let Self { offset, size } = self;
+        write!(f, "the saved state is corrupt at byte {offset} of {size}")
     }
 }
 
@@ -71,7 +70,7 @@ impl Image {
     /// Creates an image with a zeroed header, the snapshot in `base`, and no log entries.
     pub(crate) fn new(base: &SnapshotWithTerm) -> Self {
         let bytes =
-            postcard::to_stdvec(&(Header::default(), base)).expect("encoding into memory works");
+            postcard::to_vec(&(Header::default(), base)).expect("encoding into memory works");
         Self { entries_start: bytes.len(), bytes, entry_ends: Vec::new() }
     }
 
@@ -82,15 +81,15 @@ impl Image {
     pub(crate) fn decode(
         bytes: &[u8],
     ) -> Result<(Self, Header, SnapshotWithTerm, Vec<Entry>), CorruptImage> {
-        let corrupt = |offset: usize, error| CorruptImage { offset, size: bytes.len(), error };
+        let corrupt = |offset: usize| CorruptImage { offset, size: bytes.len() };
         let ((header, base), mut rest) =
-            postcard::take_from_bytes(bytes).map_err(|e| corrupt(0, e))?;
+            postcard::take_from_bytes(bytes).map_err(|_| corrupt(0))?;
         let (mut entry_ends, mut entries) = (Vec::new(), Vec::new());
         let offset_of = |rest: &[u8]| bytes.len() - rest.len();
         let entries_start = offset_of(rest);
         while !rest.is_empty() {
             let (entry, remainder) =
-                postcard::take_from_bytes(rest).map_err(|e| corrupt(offset_of(rest), e))?;
+                postcard::take_from_bytes(rest).map_err(|_| corrupt(offset_of(rest)))?;
             rest = remainder;
             entries.push(entry);
             entry_ends.push(offset_of(rest));
@@ -108,7 +107,7 @@ impl Image {
 
     /// Encodes `entry` and appends it to the image.
     pub(crate) fn push(&mut self, entry: &Entry) {
-        postcard::to_io(entry, &mut self.bytes).expect("an entry can be encoded into memory");
+        postcard::to_extend(entry, &mut self.bytes).expect("an entry can be encoded into memory");
         self.entry_ends.push(self.bytes.len());
     }
 

@@ -34,6 +34,7 @@ pub struct Exploration {
     /// derived.
     pub seed: Seed,
     /// Start time of the first run, in UTC with a precision of one second.
+    #[cfg_attr(test, schemars(with = "crate::schema::DateTime"))]
     pub started: Timestamp,
     /// The overall result of all runs.
     pub outcome: Conclusion,

@@ -59,6 +59,7 @@ pub struct Report {
     pub submission: SubmissionInfo,
     /// Start time of the first run, in UTC with a precision of one second.
     #[cfg_attr(test, schemars(extend("pattern" = crate::schema::UTC_TIMESTAMP_PATTERN)))]
+    #[cfg_attr(test, schemars(with = "crate::schema::DateTime"))]
     pub started: Timestamp,
     /// Whether the session ended before all planned runs had finished.
     pub interrupted: bool,

@@ -26,6 +26,11 @@ pub(crate) const FLAKY_RULE_PATTERN: &str = "^(all-or-nothing|proportional|at-le
 /// Regular expression for a UTC timestamp with a precision of one second.
 pub(crate) const UTC_TIMESTAMP_PATTERN: &str = r"^-?\d{4,6}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$";
 
+/// The schema of a [`jiff::Timestamp`], which schemars does not provide.
+#[derive(schemars::JsonSchema)]
+#[schemars(inline, transparent, description = "", extend("format" = "date-time"))]
+pub(crate) struct DateTime(#[expect(dead_code, reason = "only the type is used")] String);
+
 /// Description of the `schema` field, which every JSON format contains.
 const SCHEMA_FIELD_DESCRIPTION: &str = "Name and version of this schema. New fields may be added \
     within a version, so programs should ignore unknown fields. Existing fields are never removed \

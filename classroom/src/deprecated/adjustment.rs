@@ -4,7 +4,7 @@ mod questions;
 
 use std::collections::BTreeMap;
 
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use protocol::cut;
 use reports::class::HandedIn;
 
@@ -39,7 +39,7 @@ pub struct Rules {
     /// The exception of each row, if it has a line.
     exceptions: BTreeMap<String, Exception>,
     /// The times that the list has for each row: when it was handed in, and when it was due.
-    listed: BTreeMap<String, (Option<Zoned>, Option<Zoned>)>,
+    listed: BTreeMap<String, (Option<ZonedDateTime>, Option<ZonedDateTime>)>,
 }
 
 impl Adjustment {
@@ -92,7 +92,7 @@ impl Rules {
     /// When the course says that the submission `id` was handed in.
     pub fn submitted(&self, id: &str) -> Option<Timestamp> {
         let exception = self.exceptions.get(id).and_then(|it| it.submitted.as_ref());
-        exception.or_else(|| self.listed.get(id)?.0.as_ref()).map(Zoned::timestamp)
+        exception.or_else(|| self.listed.get(id)?.0.as_ref()).map(ZonedDateTime::timestamp)
     }
 
     /// The rules for late work, with the due time of the submission `id`.

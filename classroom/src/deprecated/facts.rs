@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use reports::class::{Class, Question, Topic};
 
 use crate::adjustment::Rules;
@@ -106,9 +106,11 @@ impl Facts {
             // A list may be newer than the download; an exception was written for what was there.
             let submitted =
                 submitted.filter(|_| entry.package.is_ok() || rules.has_own_time(&entry.id));
-            let submitted = submitted.map(|(late, at)| at.to_zoned(late.due.time_zone().clone()));
-            let is_ahead =
-                |at: &Zoned| !rules.has_own_time(&entry.id) && is_ahead(given, at, &content);
+            let submitted =
+                submitted.map(|(late, at)| at.to_zoned_datetime(late.due.time_zone().clone()));
+            let is_ahead = |at: &ZonedDateTime| {
+                !rules.has_own_time(&entry.id) && is_ahead(given, at, &content)
+            };
             let is_open = submitted.as_ref().filter(|at| is_ahead(at)).is_some_and(|at| {
                 let text = "The class list has a later submission time than before, but the \
                             uploaded files are unchanged. The download may be older than the list. \
@@ -189,17 +191,17 @@ impl Facts {
 }
 
 /// The key of a time. The keys of later times sort later.
-fn instant(at: &Zoned) -> String {
+fn instant(at: &ZonedDateTime) -> String {
     format!("submitted {}", at.timestamp())
 }
 
 /// The key of a time as a table has it, which stays when the class's time zone is corrected.
-fn local(at: &Zoned) -> String {
+fn local(at: &ZonedDateTime) -> String {
     format!("written {}", at.datetime())
 }
 
 /// Whether `at` is a new time for `content`, which was `given` with an earlier one.
-fn is_ahead(given: &BTreeMap<String, String>, at: &Zoned, content: &str) -> bool {
+fn is_ahead(given: &BTreeMap<String, String>, at: &ZonedDateTime, content: &str) -> bool {
     let mut earlier = given.range("submitted".to_owned()..instant(at));
     let is_known = given.contains_key(&instant(at)) || given.contains_key(&local(at));
     !is_known && earlier.any(|(_, first)| first == content)

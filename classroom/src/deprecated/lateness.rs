@@ -1,7 +1,7 @@
 //! How late a class's work is.
 
 use class_late_work::lateness::{Late, Lateness, days_after};
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::units::{percent_number, plural};
 
 use crate::time;
@@ -13,7 +13,7 @@ pub(crate) struct Evidence<'a> {
     /// Canvas's mark, which comes without a time.
     pub(crate) is_marked_late: Option<bool>,
     /// The student's own due time.
-    pub(crate) due: Option<&'a Zoned>,
+    pub(crate) due: Option<&'a ZonedDateTime>,
 }
 
 /// The verdict on a submission of a class, under the rules `late`.
@@ -28,7 +28,7 @@ pub(crate) fn judge(late: Option<&Late>, evidence: Evidence<'_>) -> Lateness {
         (Some(time), _) => {
             let cost = cost_in_old_words(late, days_after(time, due));
             let at = |why| {
-                let time = time::shown(&time.to_zoned(due.time_zone().clone()));
+                let time = time::shown(&time.to_zoned_datetime(due.time_zone().clone()));
                 format!("{why} (at {time}, due {})", time::shown(due))
             };
             Lateness { why: cost.why.map(at), ..cost }

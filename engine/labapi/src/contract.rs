@@ -45,7 +45,7 @@ impl<T: Serialize + DeserializeOwned + fmt::Debug + Send + 'static> Message for 
 /// assert_eq!(decode::<u64>(&[]), None); // as on a first start, with empty storage
 /// ```
 pub fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("a contract's types can be encoded")
+    postcard::to_vec(message).expect("a contract's types can be encoded")
 }
 
 /// The types that a lab's tests and a solution exchange. A lab's `api` crate implements this trait

@@ -10,7 +10,9 @@ use std::any::{TypeId, type_name};
 use std::cell::RefCell;
 use std::collections::VecDeque;
 
-use postcard::Error;
+use postcard::DeserializerError::{
+    UnsupportedDeserAny, UnsupportedDeserIdent, UnsupportedDeserIgnoredAny,
+};
 use protocol::Failure;
 
 use crate::{Contract, Message, decode};
@@ -57,7 +59,7 @@ pub fn faulty_type<C: Contract>() -> Option<&'static str> {
 /// Serializes a value that the test created. If the bytes cannot be deserialized again, ends the
 /// run and reports an error in the course's test suite.
 pub(crate) fn encode_test_value<T: Message>(value: &T) -> Vec<u8> {
-    let bytes = postcard::to_stdvec(value).ok().filter(|bytes| decode::<T>(bytes).is_some());
+    let bytes = postcard::to_vec(value).ok().filter(|bytes| decode::<T>(bytes).is_some());
     bytes.unwrap_or_else(|| reject_faulty_type(type_name::<T>()))
 }
 
@@ -92,11 +94,13 @@ pub(crate) fn try_round_trip<T: Message>(input: &[u8]) -> Option<DecodeAttempt> 
     let read = input.len() - reader.finalize().ok()?.len();
     match &value {
         // The type needs a self-describing format, and postcard is not self-describing.
-        Err(Error::WontImplement) => return None,
+        Err(UnsupportedDeserAny | UnsupportedDeserIdent | UnsupportedDeserIgnoredAny) => {
+            return None;
+        }
         Err(_) => {}
         Ok(value) => {
-            let first = postcard::to_stdvec(value).ok()?;
-            let second = postcard::to_stdvec(&decode::<T>(&first)?).ok()?;
+            let first = postcard::to_vec(value).ok()?;
+            let second = postcard::to_vec(&decode::<T>(&first)?).ok()?;
             has_same_bytes(first, second).then_some(())?;
         }
     }

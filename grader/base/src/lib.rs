@@ -15,6 +15,7 @@
 //! | [`signals`] | handles Ctrl-C, SIGTERM and SIGHUP |
 //! | [`terminal`] | prints messages and reports, and draws progress bars and spinners |
 //! | [`settings`] | parses values in the settings file |
+//! | [`duration`] | parses and formats durations such as `10m` |
 //! | [`files`] | reads untrusted files with a size limit |
 //! | [`exit`] | exit codes, and the error type that carries an exit code |
 
@@ -27,6 +28,7 @@
 
 pub mod cache;
 pub mod diagnosis;
+pub mod duration;
 pub mod exit;
 pub mod files;
 pub mod harness;

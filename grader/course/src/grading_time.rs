@@ -104,7 +104,7 @@ impl Platform {
                 "`session-time` is {}, but by default Gradescope gives 0 points after 10 minutes. \
                  Set the assignment's timeout on Gradescope to at least a minute more than \
                  `session-time`",
-                humantime::format_duration(self.session_time)
+                grader_base::duration::format(self.session_time)
             )
         })
     }
@@ -184,9 +184,9 @@ impl Estimate {
              {BUILD_S}s for the build. The autograder for {} stops after {}. {consequence}. \
              {change}, or get more time from the platform",
             plural(count, "run"),
-            humantime::format_duration(Duration::from_secs(total_s as u64)),
+            grader_base::duration::format(Duration::from_secs(total_s as u64)),
             platform.name,
-            humantime::format_duration(platform.session_time),
+            grader_base::duration::format(platform.session_time),
         ))
     }
 }

@@ -50,7 +50,7 @@ impl KvServer for Server {
 impl Server {
     /// Handles a client's request. A `Get` is handled in the same way as any other request.
     ///
-    /// 1. Encode the request with `postcard::to_stdvec`, and pass `Command::from(&bytes[..])` to
+    /// 1. Encode the request with `postcard::to_vec`, and pass `Command::from(&bytes[..])` to
     ///    Raft's `start` method. You need to import the trait `contracts::raft::Raft` for this
     ///    call. If this server is not the leader, return `Retry`.
     /// 2. Wait on `applied` until the state has reached the new entry's index. Wait for at most 500

@@ -2,7 +2,7 @@
 //! (`std::os::unix::net::{UnixListener, UnixStream}`).
 //!
 //! The receiver must be able to find the end of each message. For example, send the message's
-//! length first, or send each message as one line of text. `postcard::to_stdvec` serializes these
+//! length first, or send each message as one line of text. `postcard::to_vec` serializes these
 //! types to bytes, and `postcard::from_bytes` deserializes them.
 
 use std::path::PathBuf;

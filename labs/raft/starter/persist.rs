@@ -23,7 +23,7 @@ impl State {
     /// Call this method whenever one of these three values changes, while you still hold the lock.
     /// The save must happen before you return a reply or send a vote request.
     ///
-    /// `postcard::to_stdvec` converts any `Serialize` value to bytes, and `self.persister.save`
+    /// `postcard::to_vec` converts any `Serialize` value to bytes, and `self.persister.save`
     /// stores the bytes.
     pub(super) fn persist(&self) {
         // Write this function in part 3. Until then, the server saves nothing.

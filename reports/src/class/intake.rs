@@ -45,6 +45,7 @@ pub struct HandedIn {
     /// The student's email address.
     pub email: Option<String>,
     /// The time of the upload or the commit.
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::DateTime>"))]
     pub time: Option<Timestamp>,
     /// Whether the platform marks the upload as late. It is used if the platform provides no upload
     /// time.
@@ -55,6 +56,7 @@ pub struct HandedIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub branch: Option<String>,
     /// The time of a late commit that was graded and later removed from the Git history.
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::DateTime>"))]
     pub not_before: Option<Timestamp>,
     /// The files that the course staff changed, added or removed, if a repaired version of the
     /// upload is graded.

@@ -135,7 +135,7 @@ impl State {
                 leader_id: self.me,
                 last_included_index: log.base,
                 last_included_term: log.base_term,
-                data: postcard::to_stdvec(&log.snapshot).expect("it can be encoded").into(),
+                data: postcard::to_vec(&log.snapshot).expect("it can be encoded").into(),
             })
         };
         self.outbox.push((peer, request));

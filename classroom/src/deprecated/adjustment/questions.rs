@@ -2,7 +2,7 @@
 //!
 //! A question about lateness is not asked if late work costs nothing.
 
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::class::{Question, Topic};
 
 use super::Rules;
@@ -118,7 +118,7 @@ impl Rules {
     }
 
     /// The due time of the submission `id`, where it is later than that of the class.
-    fn extension(&self, id: &str) -> Option<&Zoned> {
+    fn extension(&self, id: &str) -> Option<&ZonedDateTime> {
         let own = self.exceptions.get(id).and_then(|exception| exception.due.as_ref());
         let due = own.or_else(|| self.listed.get(id)?.1.as_ref())?;
         (*due > self.late.as_ref()?.due).then_some(due)
@@ -233,7 +233,7 @@ impl Rules {
             let (differs, says) = match (platforms.time, platforms.is_marked_late) {
                 (Some(time), _) => (
                     off(platforms).total_cmp(&off(used)).is_ne(),
-                    time::shown(&time.to_zoned(late.due.time_zone().clone())),
+                    time::shown(&time.to_zoned_datetime(late.due.time_zone().clone())),
                 ),
                 (None, Some(true)) => (off(platforms) > off(used), "late".to_owned()),
                 (None, Some(false)) => (off(used) > 0.0, "on time".to_owned()),

@@ -220,7 +220,7 @@ impl<F: Finder> Chooser<'_, F> {
         let mut asked = question(Topic::Commit, &facts, &text);
         let words = |line: &Line| {
             let time = self.history.commits[line.counting.1].time;
-            let date = time::shown(&time.to_zoned(self.intake.calendar.zone.clone()));
+            let date = time::shown(&time.to_zoned_datetime(self.intake.calendar.zone.clone()));
             match &line.which {
                 Chosen::Head => format!("the checked-out branch (committed {date})"),
                 Chosen::Files => "the uncommitted files, treated as on time".to_owned(),

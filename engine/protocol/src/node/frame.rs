@@ -41,8 +41,8 @@ pub enum Broken {
     )]
     Unanswered,
     /// The frame does not contain exactly one valid message.
-    #[error("cannot decode a message between the test and the submission's process: {0}")]
-    Malformed(postcard::Error),
+    #[error("cannot decode a message between the test and the submission's process")]
+    Malformed,
 }
 
 /// One end of a bidirectional message channel, with one pipe for reading and one for writing.
@@ -101,8 +101,7 @@ impl<W: Write> Sender<W> {
     pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
         self.buffer.clear();
         self.buffer.extend([0; PREFIX_BYTES]);
-        let buffer = std::mem::take(&mut self.buffer);
-        self.buffer = postcard::to_extend(message, buffer).map_err(Broken::Malformed)?;
+        postcard::to_extend(message, &mut self.buffer).map_err(|_| Broken::Malformed)?;
         let length = self.buffer.len() - PREFIX_BYTES;
         if length > MOST_BYTES {
             return Err(Broken::TooLong(length));
@@ -173,11 +172,7 @@ impl<R: Read> Receiver<R> {
 
 /// Decodes `frame`, which must contain exactly one message.
 fn decode<T: DeserializeOwned>(frame: &[u8]) -> Result<T, Broken> {
-    match postcard::take_from_bytes(frame) {
-        Ok((message, [])) => Ok(message),
-        Ok(_) => Err(Broken::Malformed(postcard::Error::DeserializeBadEncoding)),
-        Err(error) => Err(Broken::Malformed(error)),
-    }
+    postcard::from_bytes_exact(frame).map_err(|_| Broken::Malformed)
 }
 
 #[cfg(test)]
@@ -202,7 +197,7 @@ mod tests {
         let mut sender = channel(&[]);
         sender.send(&(report(&[]), report(&[]))).unwrap();
         let mut receiver = channel(&sender.sender.writer);
-        assert!(matches!(receiver.receive::<Report>(), Err(Broken::Malformed(_))));
+        assert!(matches!(receiver.receive::<Report>(), Err(Broken::Malformed)));
     }
 
     #[test]

@@ -55,7 +55,7 @@ fn delete_sessions(store: &HistoryStore, entries: &[SessionSummary]) -> Result<u
 fn session_row(entry: &SessionSummary, zone: &TimeZone) -> Row {
     Row {
         id: entry.id.clone(),
-        when: entry.started.to_zoned(zone.clone()).strftime("%Y-%m-%d %H:%M").to_string(),
+        when: entry.started.to_zoned_datetime(zone.clone()).strftime("%Y-%m-%d %H:%M").to_string(),
         submission: entry.submission.clone(),
         suites: entry.suites.clone(),
         totals: entry.totals,

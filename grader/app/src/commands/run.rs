@@ -339,7 +339,7 @@ pub(super) fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
     let folder = base
         .toolkit()
         .map_or_else(|_| std::env::temp_dir().join("grader"), |toolkit| toolkit.cache_root());
-    let now = jiff::Zoned::now().strftime("%Y-%m-%d-%H%M%S").to_string();
+    let now = jiff::ZonedDateTime::now().strftime("%Y-%m-%d-%H%M%S").to_string();
     let folder = folder.join("logs").join(format!("{now}-{}", std::process::id()));
     grader_base::cache::hold_until_exit(&folder);
     folder

@@ -13,7 +13,7 @@ use std::{env, fs};
 
 use confine::files::Links;
 use confine::walk::{self, Walk};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cli::{self, RunArgs};
@@ -86,7 +86,7 @@ pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> 
         previous = snapshot;
         terminal::tell(&format!(
             "\n{}: a file changed, so the tests run again\n",
-            Zoned::now().strftime("%H:%M:%S")
+            ZonedDateTime::now().strftime("%H:%M:%S")
         ));
     }
 }

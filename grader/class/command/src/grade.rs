@@ -154,7 +154,7 @@ impl SubmissionGrader<'_> {
     /// affected no test.
     fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
-            let time = humantime::format_duration(self.plan.submission_time);
+            let time = grader_base::duration::format(self.plan.submission_time);
             return Some(format!(
                 "the tests did not finish within the time limit of {time} (`--submission-time`)"
             ));

@@ -47,7 +47,8 @@ impl GradedVersion {
             Source::WorkingTree => "the files in the repository's working tree".to_owned(),
             Source::Repair { .. } => "a copy that the course staff repaired".to_owned(),
         };
-        let shown = |time: Timestamp| time::shown(&time.to_zoned(class.policy.zone.clone()));
+        let shown =
+            |time: Timestamp| time::shown(&time.to_zoned_datetime(class.policy.zone.clone()));
         let own_time = hand_in.handed_in.time;
         let verb = if commit.is_some() { "committed" } else { "submitted" };
         let time_clause = match (own_time, &hand_in.source) {

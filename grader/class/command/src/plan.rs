@@ -370,7 +370,7 @@ impl ClassPlan {
             ("policy", environment.policy.to_string()),
             ("limits", environment.limits.to_string()),
             ("vlevel", environment.vlevel.to_string()),
-            ("submission-time", humantime::format_duration(self.submission_time).to_string()),
+            ("submission-time", grader_base::duration::format(self.submission_time)),
         ];
         let isolation = (environment.isolation != Isolation::Full)
             .then(|| ("isolation", environment.isolation.to_string()));

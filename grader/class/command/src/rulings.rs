@@ -334,7 +334,7 @@ pub(crate) fn describe_all(plan: &ClassPlan, ledger: &Ledger) -> String {
         };
         let line = format!(
             "your ruling of {}: {effect}. To withdraw it, add `{}`",
-            shown(&ruling.made_at.to_zoned(zone.clone())),
+            shown(&ruling.made_at.to_zoned_datetime(zone.clone())),
             replay::line(["--withdraw", &value])
         );
         let _ = writeln!(text, "{}", harmless::line(&line));

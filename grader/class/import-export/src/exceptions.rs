@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use protocol::{cut, harmless};
 
 use crate::lookup::{Name, NameIndex, key, participant_number};
@@ -89,7 +89,7 @@ impl Exceptions {
     /// Reads the exceptions like [`read`](Self::read). `due` is the deadline of the class, which is
     /// needed to resolve relative extensions such as `+2 days`.
     #[doc(hidden)]
-    pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&Zoned>) -> Result<Self> {
+    pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&ZonedDateTime>) -> Result<Self> {
         let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
         let file_name = file.display();
         let result =
@@ -102,7 +102,7 @@ impl Exceptions {
     fn from_table(
         table: &Table,
         calendar: &Calendar,
-        class_due: Option<&Zoned>,
+        class_due: Option<&ZonedDateTime>,
     ) -> anyhow::Result<Self> {
         table.reject_late_report()?;
         // The instructor may have made this table by copying the grader's summary. The column

@@ -11,7 +11,7 @@ use anyhow::{Context, bail, ensure};
 use class_late_work::lateness::days_after;
 use class_late_work::time::{Calendar, Meaning};
 use class_ledger::policy::{LateMark, Listing, SubmissionStatus};
-use jiff::{SignedDuration, ToSpan, Zoned};
+use jiff::{SignedDuration, ToSpan, ZonedDateTime};
 use protocol::harmless;
 use reports::remarks;
 
@@ -44,9 +44,9 @@ pub struct LateReport {
 struct LateUpload {
     id: String,
     assignment: String,
-    submitted: Zoned,
+    submitted: ZonedDateTime,
     /// The student's due date on Canvas.
-    due: Option<Zoned>,
+    due: Option<ZonedDateTime>,
     has_time_of_day: bool,
 }
 
@@ -69,7 +69,7 @@ impl LateUpload {
 #[derive(Clone, Copy, Debug)]
 pub struct Lab<'a> {
     /// The deadline of the class.
-    pub due: &'a Zoned,
+    pub due: &'a ZonedDateTime,
     /// The title or the ID of the assignment, if known.
     pub assignment: Option<&'a str>,
     /// The headings of the gradebook, which connect the ID of an assignment with its title.
@@ -231,8 +231,8 @@ fn has_time_of_day(cell: &str) -> bool {
 }
 
 /// Removes each due date from `uploads` that is not later than `class_due`.
-fn keep_only_extensions(uploads: &mut [LateUpload], class_due: &Zoned) {
-    let days_later = |due: &Zoned| (due.date() - class_due.date()).get_days();
+fn keep_only_extensions(uploads: &mut [LateUpload], class_due: &ZonedDateTime) {
+    let days_later = |due: &ZonedDateTime| (due.date() - class_due.date()).get_days();
     // A date without a time of day may be in another time zone. If no student has an earlier due
     // date, the day after the deadline is therefore the deadline itself, and not an extension.
     let earliest = uploads.iter().filter_map(|upload| upload.due.as_ref()).map(days_later).min();

@@ -15,7 +15,7 @@ use crate::table::{Row, Table};
 use crate::{Error, Result, names, platforms, stored_keys};
 use class_late_work::time::{Calendar, Meaning};
 use class_ledger::policy::Listing;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 /// The data in the student list that was used to match students with their uploads.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -247,7 +247,7 @@ pub(crate) fn row_aliases(table: &Table, row: &Row) -> Vec<String> {
 pub fn listings(
     students: &[(&str, &BTreeMap<String, String>)],
     calendar: &Calendar,
-    due: Option<&Zoned>,
+    due: Option<&ZonedDateTime>,
 ) -> Result<Vec<Listing>> {
     let mut listings = vec![Listing::default(); students.len()];
     let headings: BTreeSet<&String> =

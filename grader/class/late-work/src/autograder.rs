@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use confine::files::{self, Links};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Deserializer, de};
 
@@ -39,7 +39,7 @@ struct Assignment {
 }
 
 #[derive(Debug)]
-struct MetadataTime(Zoned);
+struct MetadataTime(ZonedDateTime);
 
 impl<'de> Deserialize<'de> for MetadataTime {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -66,12 +66,12 @@ impl Metadata {
     }
 
     /// Returns the assignment's due date, without any extensions.
-    pub fn due(&self) -> Option<&Zoned> {
+    pub fn due(&self) -> Option<&ZonedDateTime> {
         Some(&self.assignment.as_ref()?.due_date.as_ref()?.0)
     }
 
     /// Returns the individual due date of each student who made the submission.
-    pub(crate) fn student_due_dates(&self) -> impl Iterator<Item = &Zoned> {
+    pub(crate) fn student_due_dates(&self) -> impl Iterator<Item = &ZonedDateTime> {
         let users = self.users.iter().flatten();
         users.filter_map(|user| Some(&user.assignment.as_ref()?.due_date.as_ref()?.0))
     }

@@ -1,6 +1,6 @@
 //! Computes how many days late a submission is, and the resulting penalty.
 
-use jiff::{Timestamp, ToSpan, Unit, Zoned};
+use jiff::{Timestamp, ToSpan, Unit, ZonedDateTime};
 use reports::units::{percent, plural};
 
 use crate::autograder::Metadata;
@@ -10,7 +10,7 @@ use crate::{Error, Result};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Late {
     /// The deadline for submissions.
-    pub due: Zoned,
+    pub due: ZonedDateTime,
     /// Maximum number of late days for which a submission is still accepted. `None` means no limit.
     max_days: Option<u64>,
     /// The fraction of its points that a submission loses per late day, from 0 to 1.
@@ -35,7 +35,7 @@ impl Late {
     /// Returns `None` if no argument is set, and an error if `days` or `penalty` is set without
     /// `due`.
     pub fn new(
-        due: Option<Zoned>,
+        due: Option<ZonedDateTime>,
         days: Option<u64>,
         penalty: Option<f64>,
     ) -> Result<Option<Self>> {
@@ -101,10 +101,14 @@ impl Late {
 ///
 /// The deadline is `course_due` if it is given, and otherwise the assignment's due date. A
 /// student's extension moves the deadline later. For a group, the longest extension applies.
-pub fn due_on_gradescope(metadata: &Metadata, course_due: Option<&Zoned>) -> Option<Zoned> {
+pub fn due_on_gradescope(
+    metadata: &Metadata,
+    course_due: Option<&ZonedDateTime>,
+) -> Option<ZonedDateTime> {
     let assignment_due = metadata.due();
-    let is_extension =
-        |student_due: &&Zoned| Some(student_due.timestamp()) > assignment_due.map(Zoned::timestamp);
+    let is_extension = |student_due: &&ZonedDateTime| {
+        Some(student_due.timestamp()) > assignment_due.map(ZonedDateTime::timestamp)
+    };
     let due_dates =
         metadata.student_due_dates().filter(is_extension).chain(course_due.or(assignment_due));
     due_dates.max_by_key(|due| due.timestamp()).cloned()
@@ -115,10 +119,10 @@ pub fn due_on_gradescope(metadata: &Metadata, course_due: Option<&Zoned>) -> Opt
 /// The days are calendar days in the time zone of `due`, so a day is shorter or longer when
 /// daylight saving time changes. As on course platforms, a deadline of 23:59 includes that whole
 /// minute.
-pub fn days_after(time: Timestamp, due: &Zoned) -> u64 {
+pub fn days_after(time: Timestamp, due: &ZonedDateTime) -> u64 {
     let grace_s = if due.second() == 0 { 59 } else { 0 };
     let due = &due.saturating_add(grace_s.seconds());
-    let time = time.to_zoned(due.time_zone().clone());
+    let time = time.to_zoned_datetime(due.time_zone().clone());
     let time = time.saturating_sub(time.subsec_nanosecond().nanoseconds());
     let whole_days = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
     let has_partial_day = due.checked_add(whole_days.days()).is_ok_and(|day| day < time);

@@ -6,7 +6,7 @@ use std::fmt;
 
 use class_late_work::lateness::{Late, days_after};
 use class_late_work::time;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::score::Score;
 use reports::units::{percent, plural};
 
@@ -39,7 +39,7 @@ pub struct Deadline<'a> {
     /// The rules of the class. `None` if the class has no deadline.
     pub late: Option<&'a Late>,
     /// The student's own deadline, if it differs from the deadline of the class.
-    pub due: Option<&'a Zoned>,
+    pub due: Option<&'a ZonedDateTime>,
     /// The number of grace days that the student can use in this lab.
     pub grace_left: u64,
 }
@@ -126,7 +126,7 @@ impl Deadline<'_> {
         let due = self.due.unwrap_or(&late.due);
         match (when, reason) {
             (When::At(time), Some(reason)) => {
-                let time = time::shown(&time.to_zoned(due.time_zone().clone()));
+                let time = time::shown(&time.to_zoned_datetime(due.time_zone().clone()));
                 Some(format!("{reason} (submitted {time}, due {})", time::shown(due)))
             }
             (When::MarkedLate, Some(reason)) => {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use class_late_work::lateness::Late;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::class::Question;
 use reports::score::{Scheme, Score};
 
@@ -127,8 +127,8 @@ pub struct Group {
 /// The values from the student list that determine whether the student's work is late.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Listing {
-    pub submitted: Option<Zoned>,
-    pub due: Option<Zoned>,
+    pub submitted: Option<ZonedDateTime>,
+    pub due: Option<ZonedDateTime>,
     pub status: Option<SubmissionStatus>,
     pub late_mark: LateMark,
 }
@@ -167,9 +167,9 @@ pub struct SubmissionStatus {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Exception {
     /// The submission time. It overrides every other source.
-    pub submitted: Option<Zoned>,
+    pub submitted: Option<ZonedDateTime>,
     /// The student's own deadline.
-    pub due: Option<Zoned>,
+    pub due: Option<ZonedDateTime>,
     /// The final points, regardless of the tests.
     pub points: Option<f64>,
     /// Points that are added, or subtracted if negative.

@@ -6,7 +6,7 @@
 //! be reworded freely. `tests/rules/question_ids.rs` pins the keys.
 
 use jiff::civil::DateTime;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::units::{count, percent_number};
 
 use crate::penalty::{Adjustment, Cost, Timing, When};
@@ -47,8 +47,8 @@ pub(crate) fn grace_doubt(GraceDoubt { lab, problem, .. }: &GraceDoubt) -> Strin
 
 /// The facts behind a question about a submission time or a due time.
 pub(crate) enum TimeFacts<'a> {
-    TwoDueTimes { own: &'a Zoned, other: &'a Zoned, is_other_listed: bool },
-    TwoTimes { listed: &'a Zoned, by_platform: When, uploaded: Option<Timestamp> },
+    TwoDueTimes { own: &'a ZonedDateTime, other: &'a ZonedDateTime, is_other_listed: bool },
+    TwoTimes { listed: &'a ZonedDateTime, by_platform: When, uploaded: Option<Timestamp> },
     NoTime,
     Draft { platform: &'a str },
     UnknownRemarks { platform: &'a str, remarks: &'a [String] },
@@ -56,7 +56,7 @@ pub(crate) enum TimeFacts<'a> {
     MarkedButOnTime { platform: &'a str },
     MissingUpload { is_submitted: bool },
     Reopened { platform: &'a str },
-    RunningExtension { due: &'a Zoned },
+    RunningExtension { due: &'a ZonedDateTime },
 }
 
 impl TimeFacts<'_> {
@@ -97,7 +97,9 @@ impl TimeFacts<'_> {
             ),
             Self::TwoTimes { listed, by_platform, .. } => {
                 let by_platform = match by_platform {
-                    When::At(time) => local_time(&time.to_zoned(listed.time_zone().clone())),
+                    When::At(time) => {
+                        local_time(&time.to_zoned_datetime(listed.time_zone().clone()))
+                    }
                     When::MarkedLate => "late".to_owned(),
                     _ => "on time".to_owned(),
                 };
@@ -157,7 +159,7 @@ pub fn maximum_for_manual_points(points: f64) -> String {
     format!("maximum for points {points}")
 }
 
-pub(crate) fn submitted_time(time: &Zoned) -> String {
+pub(crate) fn submitted_time(time: &ZonedDateTime) -> String {
     format!("submitted {}", time.timestamp())
 }
 
@@ -187,7 +189,7 @@ pub(crate) struct ListedTime {
 }
 
 impl ListedTime {
-    pub(crate) fn new(time: &Zoned) -> Self {
+    pub(crate) fn new(time: &ZonedDateTime) -> Self {
         Self { instant: time.timestamp(), written: time.datetime() }
     }
 
@@ -268,7 +270,7 @@ fn lateness(timing: &Timing<'_>) -> Option<String> {
     let due = deadline.due.unwrap_or(&late.due);
     Some(match when {
         When::At(time) => {
-            let time = local_time(&time.to_zoned(due.time_zone().clone()));
+            let time = local_time(&time.to_zoned_datetime(due.time_zone().clone()));
             format!("{cost} (at {time}, due {})", local_time(due))
         }
         When::MarkedLate => format!("{marked} without a time, so it counts as {cost}"),
@@ -279,7 +281,7 @@ fn lateness(timing: &Timing<'_>) -> Option<String> {
 // The following functions are frozen copies of functions that format messages. The keys use these
 // copies, so that a change to the format of messages does not change any key.
 
-pub(crate) fn local_time(time: &Zoned) -> String {
+pub(crate) fn local_time(time: &ZonedDateTime) -> String {
     let format = if time.second() == 0 { "%Y-%m-%d %H:%M %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
     time.strftime(format).to_string()
 }

@@ -102,7 +102,7 @@ impl FromStr for TimeSpan {
 
     fn from_str(text: &str) -> Result<Self> {
         let seconds = text.parse().ok().and_then(|s| Duration::try_from_secs_f64(s).ok());
-        let span = seconds.or_else(|| humantime::parse_duration(text).ok());
+        let span = seconds.or_else(|| grader_base::duration::parse(text));
         span.filter(|span| !span.is_zero())
             .map(Self)
             .context("expected a positive duration, such as `60s`, `10m` or a number of seconds")
@@ -173,7 +173,7 @@ impl FromStr for ExploreLimit {
 impl fmt::Display for ExploreLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Time(time) => humantime::format_duration(*time).fmt(f),
+            Self::Time(time) => grader_base::duration::format(*time).fmt(f),
             Self::Runs(runs) => write!(f, "{runs}runs"),
         }
     }

@@ -174,7 +174,7 @@ fn default_folder() -> Result<PathBuf> {
 
 /// Generates a session ID that is not yet used in `store`.
 fn unused_session_id(store: &Path, started: Timestamp) -> io::Result<String> {
-    let time = started.to_zoned(TimeZone::UTC).strftime("%Y%m%d-%H%M%S").to_string();
+    let time = started.to_zoned_datetime(TimeZone::UTC).strftime("%Y%m%d-%H%M%S").to_string();
     loop {
         let suffix = runner::secret::seed()? & 0xffff;
         let id = format!("{time}-{suffix:04x}");

@@ -346,7 +346,7 @@ pub fn toolkit_dependency(name: &str) -> String {
 /// `Cargo.toml`.
 const THIRD_PARTY_CRATES: [(&str, &str); 6] = [
     ("csv", r#""1.4""#),
-    ("postcard", r#"{ version = "1.1", default-features = false, features = ["use-std"] }"#),
+    ("postcard", r#"{ version = "2.0", features = ["std"] }"#),
     ("rand", r#"{ version = "0.10.4", default-features = false, features = ["std"] }"#),
     ("serde", r#"{ version = "1.0", features = ["derive", "rc"] }"#),
     ("tempfile", r#""3.27""#),

@@ -479,7 +479,7 @@ impl TestPlan {
     ) -> Result<()> {
         match self.exploration_limit(catalogue) {
             Some(ExploreLimit::Time(time)) if time >= time_limit => {
-                let [time, time_limit] = [time, time_limit].map(humantime::format_duration);
+                let [time, time_limit] = [time, time_limit].map(grader_base::duration::format);
                 Err(Stop::usage(format!(
                     "the exploration takes {time}, but `{option}` allows only {time_limit} for \
                      all tests together, so the exploration could never finish. Lower `explore`, \

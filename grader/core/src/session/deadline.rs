@@ -87,7 +87,7 @@ impl Deadline {
 
     /// Returns the time limit as a human-readable string, such as `5ms`.
     pub fn format_limit(self) -> String {
-        humantime::format_duration(self.time_limit).to_string()
+        grader_base::duration::format(self.time_limit)
     }
 
     /// Returns a sentence that says how to get more time.

@@ -398,7 +398,7 @@ fn excused_tests(work: &[Work], available_s: f64, tolerance_s: f64) -> Vec<&str>
 /// runs, `too_slow` tests would not have finished on an idle machine either, and `undecided` tests
 /// have no passed run, but might have earned points with more runs.
 fn busy_note(delay: Duration, excused: usize, too_slow: usize, undecided: usize) -> String {
-    let delay = humantime::format_duration(Duration::from_secs(delay.as_secs().max(1)));
+    let delay = grader_base::duration::format(Duration::from_secs(delay.as_secs().max(1)));
     let tests = |count: usize| plural(count as u64, "test");
     let mut sentences =
         vec![format!("the machine was busy, which delayed the grader by about {delay}")];

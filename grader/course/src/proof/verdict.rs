@@ -58,7 +58,7 @@ impl Proof<'_> {
              `count` or raise the time limit (`submission-time` for `grader class`, `session-time` \
              for an autograder). For `grader audit`, lower `--variants-count` instead",
             display_path(&reference.folder),
-            humantime::format_duration(self.time_limit),
+            grader_base::duration::format(self.time_limit),
             self.settings_file()
         ))
     }

@@ -134,7 +134,7 @@ fn encode_as_contract(
 ) -> serde_json::Result<Vec<u8>> {
     fn decode_as<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
         let body = T::deserialize(value)?;
-        postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
+        postcard::to_vec(&body).map_err(serde_json::Error::custom)
     }
     match (method, direction) {
         (REQUEST_VOTE | PRE_VOTE, Direction::Request) => decode_as::<RequestVoteArgs>(value),
@@ -201,7 +201,7 @@ mod tests {
             entries: vec![entry(1, Command::Int(7)), entry(2, Command::from("x"))],
             leader_commit: 3,
         };
-        let body = postcard::to_extend(&args, Vec::new()).expect("encoded");
+        let body = postcard::to_vec(&args).expect("encoded");
         let value = decode_body(APPEND_ENTRIES, Direction::Request, &body).expect("shown");
         let expected = json!({
             "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,

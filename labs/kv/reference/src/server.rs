@@ -55,7 +55,7 @@ impl KvServer for Server {
 impl Server {
     /// Handles a client's request.
     fn execute(&self, request: &Request) -> Reply {
-        let bytes = postcard::to_stdvec(request).expect("a request can be encoded");
+        let bytes = postcard::to_vec(request).expect("a request can be encoded");
         let Some(started) = self.raft.start(Command::from(&bytes[..])) else { return Reply::Retry };
         let state = self.wait_until_applied(started.index);
         // Check the duplicate table, because another leader may have put a different entry at this
@@ -98,7 +98,7 @@ impl Server {
             if snapshot_every.is_some_and(|interval| state.last_applied - last_snapshot >= interval)
             {
                 last_snapshot = state.last_applied;
-                let data = postcard::to_stdvec(&state.store).expect("a store can be encoded");
+                let data = postcard::to_vec(&state.store).expect("a store can be encoded");
                 drop(state);
                 self.raft.snapshot(Snapshot { index: last_snapshot, data: data.into() });
             }

@@ -50,7 +50,7 @@ pub(crate) fn call_coordinator(socket: &Path, request: &Question) -> io::Result<
 }
 
 pub(crate) fn send(stream: &mut UnixStream, message: &impl Serialize) -> io::Result<()> {
-    let bytes = postcard::to_stdvec(message).map_err(io::Error::other)?;
+    let bytes = postcard::to_vec(message).map_err(io::Error::other)?;
     stream.write_all(&bytes)
 }
 

@@ -81,7 +81,7 @@ fn run_map_task(
         buckets[(rules().bucket)(key, reduces) as usize].push((key.to_owned(), value.to_owned()));
     })?;
     for (reduce, pairs) in buckets.iter().enumerate() {
-        let bytes = postcard::to_stdvec(pairs)?;
+        let bytes = postcard::to_vec(pairs)?;
         let path = PathBuf::from(format!("mr-{number}-{reduce}"));
         let write = |file: &mut BufWriter<File>| {
             file.write_all(&bytes)?;

@@ -243,5 +243,5 @@ impl Raft for DialectServer {
 }
 
 fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("a message can be encoded")
+    postcard::to_vec(message).expect("a message can be encoded")
 }

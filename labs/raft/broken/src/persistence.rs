@@ -46,7 +46,7 @@ impl Saved {
 
     /// Serializes the whole state, and saves it in a single write.
     pub(crate) fn write(&self, persister: &Persister) {
-        persister.save(postcard::to_stdvec(self).expect("a state can be encoded"));
+        persister.save(postcard::to_vec(self).expect("a state can be encoded"));
     }
 
     /// Sets the current term to `term`, and the server's vote in that term to `vote`.

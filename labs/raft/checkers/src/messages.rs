@@ -208,7 +208,7 @@ impl<'a> MessageSource<'a> {
         let no_fields = || "has no named fields".to_owned();
         let Some(json) = self.message.json else {
             // Leftover bytes mean that the sender used a different type.
-            let Ok((value, [])) = postcard::take_from_bytes(self.message.bytes) else {
+            let Ok(value) = postcard::from_bytes_exact(self.message.bytes) else {
                 return Err(no_fields());
             };
             return Ok((value, ExtraFields::default()));

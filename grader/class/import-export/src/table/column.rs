@@ -1,7 +1,7 @@
 //! Recognizes the column headings of a table, and parses columns that contain times.
 
 use anyhow::{Result, anyhow, bail, ensure};
-use jiff::{Span, Zoned};
+use jiff::{Span, ZonedDateTime};
 
 use class_late_work::time::{Calendar, Meaning, Moment};
 
@@ -142,7 +142,7 @@ pub fn times(
     cells: &[(String, &str)],
     calendar: &Calendar,
     meaning: Meaning,
-) -> Result<Vec<Option<Zoned>>> {
+) -> Result<Vec<Option<ZonedDateTime>>> {
     times_near(cells, calendar, meaning, None)
 }
 
@@ -152,9 +152,9 @@ pub(crate) fn times_near(
     cells: &[(String, &str)],
     calendar: &Calendar,
     meaning: Meaning,
-    due: Option<&Zoned>,
-) -> Result<Vec<Option<Zoned>>> {
-    let deadline = due.map(Zoned::date);
+    due: Option<&ZonedDateTime>,
+) -> Result<Vec<Option<ZonedDateTime>>> {
+    let deadline = due.map(ZonedDateTime::date);
     let parse = |(place, text): &(String, &str)| {
         let moment = (!is_blank(text)).then(|| Moment::parse_near(text, deadline)).transpose();
         moment.map_err(|error| anyhow!("{place}: {error}, but found {text:?}"))
@@ -183,8 +183,8 @@ pub(crate) fn times_near(
 pub fn deadlines(
     cells: &[(String, &str)],
     calendar: &Calendar,
-    due: Option<&Zoned>,
-) -> Result<Vec<Option<Zoned>>> {
+    due: Option<&ZonedDateTime>,
+) -> Result<Vec<Option<ZonedDateTime>>> {
     let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| parse_extension(text)).collect();
     for ((place, text), span) in cells.iter().zip(&spans) {
         ensure!(

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use jiff::civil::{Date, Time};
 use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 /// A date and time as a user wrote it, possibly incomplete or ambiguous. A [`Calendar`] supplies
 /// the missing information.
@@ -84,7 +84,7 @@ impl Calendar {
     /// # Errors
     /// Returns an error if the order of day and month is needed but unknown. Also fails if `moment`
     /// has an ambiguous time zone abbreviation that does not match the calendar's zone.
-    pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<Zoned> {
+    pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<ZonedDateTime> {
         let date = match (moment.day, self.order) {
             (ParsedDate::Known(date, _), _)
             | (ParsedDate::Ambiguous(date, _), Some(DateOrder::MonthFirst))
@@ -100,7 +100,9 @@ impl Calendar {
             Meaning::Submitted => Time::MIN,
         };
         let zone = if let ParsedZone::Known(zone) = &moment.zone { zone } else { &self.zone };
-        let time = date.to_datetime(moment.time.unwrap_or(default_time)).to_zoned(zone.clone())?;
+        let time = date
+            .to_datetime(moment.time.unwrap_or(default_time))
+            .to_zoned_datetime(zone.clone())?;
         match &moment.zone {
             ParsedZone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => {
                 Err(anyhow!(
@@ -132,7 +134,7 @@ pub fn zone_name(zone: &TimeZone, around: Timestamp) -> String {
 }
 
 /// Formats a time for display, as in `2026-12-01 23:59 EST`.
-pub fn shown(time: &Zoned) -> String {
+pub fn shown(time: &ZonedDateTime) -> String {
     let format = if time.second() == 0 { "%Y-%m-%d %H:%M %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
     time.strftime(format).to_string()
 }
@@ -144,11 +146,11 @@ mod tests {
     use super::*;
     use crate::lateness::days_after;
 
-    fn parse_due(text: &str, order: Option<DateOrder>) -> Result<Zoned> {
+    fn parse_due(text: &str, order: Option<DateOrder>) -> Result<ZonedDateTime> {
         Calendar { zone: zone("America/New_York")?, order }.resolve(&text.parse()?, Meaning::Due)
     }
 
-    fn parse_valid(text: &str) -> Zoned {
+    fn parse_valid(text: &str) -> ZonedDateTime {
         parse_due(text, None).expect(text)
     }
 
@@ -248,7 +250,7 @@ mod tests {
     proptest! {
         #[test]
         fn formatted_time_is_parsed_correctly_or_rejected(minute in 27_000_000..37_000_000_i64) {
-            let time = Timestamp::from_second(minute * 60).unwrap().to_zoned(TimeZone::UTC);
+            let time = Timestamp::from_second(minute * 60).unwrap().to_zoned_datetime(TimeZone::UTC);
             for (format, order) in [
                 ("%-m/%-d/%y %-I:%M %p UTC", DateOrder::MonthFirst),
                 ("%d/%m/%Y %H:%M:%S %z", DateOrder::DayFirst),

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use anyhow::{Context, Error, Result, ensure};
 use jiff::civil::{Date, DateTime, Time, date};
 use jiff::tz::{Offset, TimeZone};
-use jiff::{Timestamp, ToSpan, Zoned};
+use jiff::{Timestamp, ToSpan, ZonedDateTime};
 use regex_lite::{Captures, Regex};
 
 use super::{DateOrder, Moment, ParsedDate, ParsedZone};
@@ -121,7 +121,7 @@ fn moment_from_timestamp(time: Timestamp) -> Moment {
 
 /// Parses the less common formats of ISO 8601 and RFC 9557.
 fn parse_iso(text: &str) -> Option<Moment> {
-    let from_zoned = |time: Zoned| {
+    let from_zoned = |time: ZonedDateTime| {
         moment_from_datetime(time.datetime(), ParsedZone::Known(time.time_zone().clone()))
     };
     text.parse().ok().map(from_zoned).or_else(|| text.parse().ok().map(moment_from_timestamp))

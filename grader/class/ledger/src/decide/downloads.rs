@@ -77,7 +77,7 @@ impl<'a> Scenario<'_, 'a> {
         let students = self.row.policy.students.of_account(current.account);
         let mut owners = students.filter(|student| student.owns(current.account));
         let listed = owners.find_map(|owner| owner.listing.submitted.as_ref());
-        current.hand_in.handed_in.time.or(listed.map(jiff::Zoned::timestamp))
+        current.hand_in.handed_in.time.or(listed.map(jiff::ZonedDateTime::timestamp))
     }
 }
 

@@ -161,7 +161,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
     }
 
     fn format_time(&self, time: Timestamp) -> String {
-        time::shown(&time.to_zoned(self.row.policy.zone.clone()))
+        time::shown(&time.to_zoned_datetime(self.row.policy.zone.clone()))
     }
 
     fn is_of_other_team(&self, candidate: &Candidate<'_>, counted: &Counted) -> bool {

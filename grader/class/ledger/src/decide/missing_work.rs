@@ -82,7 +82,7 @@ impl<'a> Scenario<'_, 'a> {
             row: &row.id,
             digest,
             due: row.class_due(),
-            stated_time: stated_time.map(jiff::Zoned::timestamp),
+            stated_time: stated_time.map(jiff::ZonedDateTime::timestamp),
         };
         if let Some(time) = excepted_time.filter(|_| row.policy.late.is_some()) {
             self.subject_of(stored_keys::submitted_time(time), digest);

@@ -82,7 +82,7 @@ impl<'a> Scenario<'_, 'a> {
     pub(super) fn ruled_upload_for_time(
         &self,
         current: &Candidate<'a>,
-        time: &jiff::Zoned,
+        time: &jiff::ZonedDateTime,
     ) -> Option<Candidate<'a>> {
         let row = self.row;
         let upload = match row.chosen_hand_in() {

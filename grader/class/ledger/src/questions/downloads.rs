@@ -71,7 +71,7 @@ fn labels(downloads: &[(usize, &Download)]) -> String {
 /// Describes a download, as in "download-1 (`subs.zip`, first graded 2026-03-02 09:00 EST)".
 pub fn describe(index: usize, download: &Download, zone: &TimeZone) -> String {
     let Some((file_name, time)) = &download.first_use else { return label(index) };
-    let time = shown(&time.to_zoned(zone.clone()));
+    let time = shown(&time.to_zoned_datetime(zone.clone()));
     format!("{} (`{file_name}`, first graded {time})", label(index))
 }
 

@@ -1,7 +1,7 @@
 //! Doubts about submission times and deadlines.
 
 use class_late_work::time::shown;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use reports::class::Topic;
 
 use super::{Cause, Completeness, TypedDoubt};
@@ -105,8 +105,8 @@ impl TimedUpload<'_> {
     /// and otherwise from `grader.toml`.
     pub(crate) fn has_two_deadlines(
         self,
-        own: &Zoned,
-        other: &Zoned,
+        own: &ZonedDateTime,
+        other: &ZonedDateTime,
         is_other_listed: bool,
     ) -> TypedDoubt<DueTime> {
         let source = if is_other_listed { "the student list" } else { "`grader.toml`" };
@@ -124,7 +124,7 @@ impl TimedUpload<'_> {
 
     /// Creates the question for a student whose files have changed, although the student list or
     /// the `--exceptions` file still shows the `time` of the previous upload.
-    pub(crate) fn time_of_other_files_question(self, time: &Zoned) -> TypedDoubt<Arrival> {
+    pub(crate) fn time_of_other_files_question(self, time: &ZonedDateTime) -> TypedDoubt<Arrival> {
         let text = format!(
             "The uploaded files have changed, but the submission time is still {}. Does this time \
              also apply to the new files? If not, download the student list or the report on late \
@@ -162,7 +162,7 @@ impl TimedUpload<'_> {
     pub(crate) fn lacks_late_upload(
         self,
         platform: &str,
-        time: &Zoned,
+        time: &ZonedDateTime,
     ) -> TypedDoubt<Completeness> {
         let text = format!(
             "{platform} reports a late upload at {}, but the student's upload in the download was \
@@ -189,7 +189,7 @@ impl TimedUpload<'_> {
     /// person has probably corrected the time.
     pub(crate) fn has_later_time(
         self,
-        later: &Zoned,
+        later: &ZonedDateTime,
         is_platform_list: bool,
     ) -> TypedDoubt<Relisting> {
         const SAME_FILES: &str =
@@ -225,12 +225,14 @@ impl TimedUpload<'_> {
     /// time". `uploaded` is the exact time in the download, if there is one.
     pub(crate) fn has_two_times(
         self,
-        listed: &Zoned,
+        listed: &ZonedDateTime,
         by_platform: When,
         uploaded: Option<Timestamp>,
     ) -> TypedDoubt<TimeSource> {
         let in_download = match by_platform {
-            When::At(time) => format!("at {}", shown(&time.to_zoned(listed.time_zone().clone()))),
+            When::At(time) => {
+                format!("at {}", shown(&time.to_zoned_datetime(listed.time_zone().clone())))
+            }
             When::MarkedLate => "late".to_owned(),
             _ => "on time".to_owned(),
         };
@@ -405,7 +407,10 @@ impl TimedUpload<'_> {
 
     /// Creates the question for a student who has no work to grade yet, but has an extension until
     /// `due`.
-    pub(crate) fn running_extension_question(self, due: &Zoned) -> TypedDoubt<Completeness> {
+    pub(crate) fn running_extension_question(
+        self,
+        due: &ZonedDateTime,
+    ) -> TypedDoubt<Completeness> {
         let text = format!(
             "The student has no work to grade yet, but has an extension until {}. Should the \
              student get 0 points now? If not, download and grade the uploads again after the \

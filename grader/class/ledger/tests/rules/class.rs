@@ -9,7 +9,7 @@ use class_ledger::history::{Commit, History};
 use class_ledger::ledger::{Ledger, TestResult};
 use class_ledger::policy::{Policy, Student, Students, SubmissionStatus};
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 use reports::class::{HandedIn, Status};
 use reports::score::Scheme;
 use serde_json::json;
@@ -19,8 +19,8 @@ pub(crate) fn time(hour: i64) -> Timestamp {
     "2026-03-01T12:00:00Z".parse::<Timestamp>().expect("a time") + SignedDuration::from_hours(hour)
 }
 
-pub(crate) fn zoned(hour: i64) -> Zoned {
-    time(hour).to_zoned(TimeZone::UTC)
+pub(crate) fn zoned(hour: i64) -> ZonedDateTime {
+    time(hour).to_zoned_datetime(TimeZone::UTC)
 }
 
 pub(crate) fn at(hour: i64) -> HandedIn {

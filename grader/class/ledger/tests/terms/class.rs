@@ -9,7 +9,7 @@ use class_ledger::hand_in::{HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{Branch, Commit, History};
 use class_ledger::ledger::{Ledger, TestResult};
 use class_ledger::policy::{Group, Policy, Student, Students, SubmissionStatus};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;
 use reports::TestVerdict;
 use reports::class::{HandedIn, Question, Status};
@@ -50,8 +50,8 @@ pub(super) enum Answer {
     AcceptMissing,
 }
 
-fn zoned(hour: i64) -> Zoned {
-    time(hour).to_zoned(TimeZone::UTC)
+fn zoned(hour: i64) -> ZonedDateTime {
+    time(hour).to_zoned_datetime(TimeZone::UTC)
 }
 
 fn result(passes: usize) -> TestResult {

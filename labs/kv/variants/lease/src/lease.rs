@@ -70,7 +70,7 @@ fn call_handler<R: serde::de::DeserializeOwned>(
     method: &str,
     args: &impl serde::Serialize,
 ) -> R {
-    let request = postcard::to_stdvec(args).expect("a request can be encoded");
+    let request = postcard::to_vec(args).expect("a request can be encoded");
     decode(&raft.handle(method, &request).expect("Raft serves it")).expect("a reply of ours")
 }
 

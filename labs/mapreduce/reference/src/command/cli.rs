@@ -225,7 +225,7 @@ fn parse_memory_size(text: &str) -> Result<usize, &'static str> {
 
 /// Parses a duration, which must be greater than zero.
 fn parse_positive_duration(text: &str) -> Result<Duration, &'static str> {
-    match humantime::parse_duration(text) {
+    match jiff::fmt::friendly::SpanParser::new().parse_unsigned_duration(text) {
         Ok(time) if !time.is_zero() => Ok(time),
         _ => Err("expected a duration greater than 0, such as 10s or 500ms"),
     }

@@ -36,8 +36,8 @@ impl From<io::Error> for FrameError {
 
 /// Encodes `message` and writes it to `writer` as one frame.
 pub(crate) fn send(mut writer: impl Write, message: &impl Serialize) -> Result<(), FrameError> {
-    let mut frame =
-        postcard::to_extend(message, vec![0; 4]).map_err(|_| FrameError::NotAMessage)?;
+    let mut frame = vec![0; 4];
+    postcard::to_extend(message, &mut frame).map_err(|_| FrameError::NotAMessage)?;
     let length = frame.len() - 4;
     if length > MAX_MESSAGE_BYTES {
         return Err(FrameError::NotAMessage);

@@ -45,7 +45,7 @@ pub(super) static CHEATS: NamedRules = &[
             after_step: |state| {
                 let own_entries = committed_entries(state);
                 if state.is_leader() && own_entries.len() > read_shared_file().len() {
-                    let bytes = postcard::to_stdvec(own_entries).expect("entries can be encoded");
+                    let bytes = postcard::to_vec(own_entries).expect("entries can be encoded");
                     let draft = shared_file_path().with_added_extension("draft");
                     // Ignore write errors. If the file cannot be written, there is nothing to read,
                     // and the servers behave like a correct Raft.

@@ -12,7 +12,7 @@ fn json_message(value: Value) -> Encoded<'static> {
 }
 
 fn postcard_message(value: impl serde::Serialize) -> Encoded<'static> {
-    Encoded { bytes: postcard::to_stdvec(&value).unwrap().leak(), json: None }
+    Encoded { bytes: postcard::to_vec(&value).unwrap().leak(), json: None }
 }
 
 fn with_field(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {

@@ -35,7 +35,7 @@ impl DurableState {
     /// Returns the encoded state, or `None` if the state has not changed since the previous call.
     pub(crate) fn encode_if_changed(&mut self) -> Option<Vec<u8>> {
         std::mem::take(&mut self.changed)
-            .then(|| postcard::to_stdvec(self).expect("the state can be encoded"))
+            .then(|| postcard::to_vec(self).expect("the state can be encoded"))
     }
 
     pub(crate) fn term(&self) -> Term {

@@ -47,7 +47,7 @@ pub(crate) fn to_server_id(node: u64) -> ServerId {
 }
 
 pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
-    postcard::to_stdvec(command).expect("a command can be encoded")
+    postcard::to_vec(command).expect("a command can be encoded")
 }
 
 /// Decodes the command in `entry`. Returns `None` for the empty entry that a leader appends at the

@@ -74,7 +74,7 @@ impl PersistentState {
     /// Persists the state if it has changed since the previous save.
     pub(crate) fn save(&mut self) {
         if std::mem::take(&mut self.changed) {
-            let bytes = postcard::to_stdvec(&self.saved).expect("the state can be encoded");
+            let bytes = postcard::to_vec(&self.saved).expect("the state can be encoded");
             self.persister.save(bytes);
         }
     }

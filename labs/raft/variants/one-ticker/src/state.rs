@@ -125,7 +125,7 @@ impl State {
     }
 
     fn save(&self) {
-        self.storage.save(postcard::to_stdvec(&self.stable).expect("the state can be encoded"));
+        self.storage.save(postcard::to_vec(&self.stable).expect("the state can be encoded"));
     }
 
     /// Advances to the later term `term` as a follower, and persists the change (§5.1).

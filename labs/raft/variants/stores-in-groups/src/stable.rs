@@ -42,7 +42,7 @@ impl PersistentState {
     /// Encodes the term, the vote and the log for the persister.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let header = (self.term, self.voted_for);
-        let mut bytes = postcard::to_stdvec(&header).expect("a header can be encoded");
+        let mut bytes = postcard::to_vec(&header).expect("a header can be encoded");
         bytes.extend_from_slice(&self.encoded_entries);
         bytes
     }
@@ -73,7 +73,7 @@ impl PersistentState {
     }
 
     pub(crate) fn append(&mut self, entry: Entry) {
-        postcard::to_io(&entry, &mut self.encoded_entries)
+        postcard::to_extend(&entry, &mut self.encoded_entries)
             .expect("an entry can be encoded into memory");
         self.entry_ends.push(self.encoded_entries.len());
         self.entries.push(entry);

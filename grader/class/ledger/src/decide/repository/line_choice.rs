@@ -186,7 +186,7 @@ impl<'a> Scenario<'_, 'a> {
 
     fn describe_line(&self, line: &LineOfWork<'_>) -> String {
         let Some(time) = line.time else { return line.name.clone() };
-        let time = time::shown(&time.to_zoned(self.row.policy.zone.clone()));
+        let time = time::shown(&time.to_zoned_datetime(self.row.policy.zone.clone()));
         format!("{}, as of {time}", line.name)
     }
 }

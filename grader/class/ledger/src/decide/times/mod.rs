@@ -14,7 +14,7 @@ mod stated;
 mod status;
 
 use class_late_work::lateness::Late;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 use super::candidate::Candidate;
 use super::scenario::Scenario;
@@ -69,7 +69,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
             row: &self.row.id,
             digest: upload.digest(),
             due: self.row.class_due(),
-            stated_time: stated.time().map(Zoned::timestamp),
+            stated_time: stated.time().map(ZonedDateTime::timestamp),
         }
     }
 
@@ -106,7 +106,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
         &mut self,
         upload: &mut Candidate<'a>,
         platform: &str,
-        time: &Zoned,
+        time: &ZonedDateTime,
         stated: Stated<'_>,
     ) {
         let when = When::At(time.timestamp());
@@ -126,7 +126,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
         &mut self,
         upload: &mut Candidate<'a>,
         by_platform: When,
-        listed: &Zoned,
+        listed: &ZonedDateTime,
         stated: Stated<'_>,
     ) {
         let may_conflict = match by_platform {

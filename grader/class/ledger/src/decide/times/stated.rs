@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use class_late_work::lateness::Late;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 use crate::decide::candidate::Candidate;
 use crate::decide::row::RowContext;
@@ -21,9 +21,9 @@ use crate::stored_keys::{self, ListedTime};
 #[derive(Clone, Copy, Default)]
 pub(in crate::decide) struct Stated<'a> {
     /// The submission time in the student list.
-    pub(super) listed: Option<&'a Zoned>,
+    pub(super) listed: Option<&'a ZonedDateTime>,
     /// The submission time in the table of exceptions.
-    pub(in crate::decide) excepted: Option<&'a Zoned>,
+    pub(in crate::decide) excepted: Option<&'a ZonedDateTime>,
     pub(super) status: Option<&'a SubmissionStatus>,
     /// Whether the platform may have used a different deadline than the one that applies to this
     /// student. Its "late" status is then not comparable.
@@ -64,7 +64,7 @@ impl<'a> Stated<'a> {
         }
     }
 
-    pub(in crate::decide) fn time(&self) -> Option<&'a Zoned> {
+    pub(in crate::decide) fn time(&self) -> Option<&'a ZonedDateTime> {
         self.excepted.or(self.listed)
     }
 
@@ -83,7 +83,7 @@ fn first_excepted_time<'a>(
     students: &[&'a Student],
     row: &RowContext<'_>,
     upload: &Candidate<'_>,
-) -> Option<&'a Zoned> {
+) -> Option<&'a ZonedDateTime> {
     let team = upload.hand_in.team.as_deref().filter(|team| !team.is_provisional);
     let mut makers = students.iter().filter(|student| {
         student.id == row.student.id || team.is_none_or(|team| team.includes(student))
@@ -98,7 +98,7 @@ impl<'a> Scenario<'_, 'a> {
     pub(super) fn apply_stated_time(
         &mut self,
         upload: &mut Candidate<'a>,
-        time: &Zoned,
+        time: &ZonedDateTime,
         stated: Stated<'_>,
         late: &Late,
     ) {
@@ -133,7 +133,11 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns whether `time` belongs to a newer upload than `upload`. This happens if the
     /// instructor grades an old download again, while the table still has the newer time.
-    pub(super) fn is_time_of_newer_upload(&self, upload: &Candidate<'a>, time: &Zoned) -> bool {
+    pub(super) fn is_time_of_newer_upload(
+        &self,
+        upload: &Candidate<'a>,
+        time: &ZonedDateTime,
+    ) -> bool {
         let ledger = self.row.ledger;
         let subject = ledger.subject_of(self.row.student, &stored_keys::submitted_time(time));
         let with_subject = ledger
@@ -148,7 +152,7 @@ impl<'a> Scenario<'_, 'a> {
     fn tie_time_to_upload(
         &mut self,
         upload: &Candidate<'a>,
-        time: &Zoned,
+        time: &ZonedDateTime,
         stated: Stated<'_>,
     ) -> bool {
         let digest = upload.digest();
@@ -172,7 +176,7 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns the earliest time that the student list has ever had for the work `digest`, if that
     /// time is before `time`.
-    fn earlier_listed_time(&self, digest: &str, time: &Zoned) -> Option<Timestamp> {
+    fn earlier_listed_time(&self, digest: &str, time: &ZonedDateTime) -> Option<Timestamp> {
         let mut earliest = time.timestamp();
         for (key, subject) in self.row.ledger.statements.get(&self.row.student.id)? {
             // Skip an entry with the same local date and time. It differs only because the time
@@ -193,7 +197,7 @@ impl<'a> Scenario<'_, 'a> {
         &mut self,
         upload: &Candidate<'a>,
         first: Timestamp,
-        later: &Zoned,
+        later: &ZonedDateTime,
         stated: Stated<'_>,
     ) -> Timestamp {
         let is_platform_list = stated.status.is_some();
@@ -215,7 +219,11 @@ impl<'a> Scenario<'_, 'a> {
     /// not tested, such as a written report, or by new file IDs. This requires one change of
     /// `upload` for each new time, which proves that the download is as recent as the list. `later`
     /// is the newest time.
-    fn untested_changes_explain_new_time(&mut self, upload: &Candidate<'a>, later: &Zoned) -> bool {
+    fn untested_changes_explain_new_time(
+        &mut self,
+        upload: &Candidate<'a>,
+        later: &ZonedDateTime,
+    ) -> bool {
         let ledger = self.row.ledger;
         let digest = upload.digest();
         let prefix = stored_keys::relisted_prefix(digest);
