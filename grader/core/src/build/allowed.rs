@@ -84,6 +84,13 @@ pub(super) fn check(
     ))
 }
 
+/// Returns whether `version` satisfies the version requirement of `dependency`.
+pub(super) fn accepts(dependency: &Dependency, version: &Version) -> bool {
+    dependency.version_req.as_deref().is_none_or(|requirement| {
+        VersionReq::parse(requirement).is_ok_and(|requirement| is_compatible(requirement, version))
+    })
+}
+
 /// Returns whether `version` matches `requirement`, or is an older but semver-compatible release.
 /// Older releases are accepted because `cargo add` writes the newest release as the requirement,
 /// even if the code does not need that release.

@@ -18,6 +18,7 @@ use protocol::course::{APIS, SUITES};
 use sha2::{Digest, Sha256};
 
 use super::cache::{self, short_name};
+use super::lock_file::Library;
 use super::manifest::Manifest;
 use super::rustc::{
     self, extern_arguments, library_file, option, path_argument, remap_path_arguments,
@@ -60,7 +61,7 @@ pub(super) struct CompilerSetup<'a> {
     /// Path of the `rustc` executable.
     pub(super) rustc: PathBuf,
     /// The libraries that the course's crates may depend on, keyed by package name.
-    pub(super) libraries: BTreeMap<String, PathBuf>,
+    pub(super) libraries: BTreeMap<String, Library>,
     /// Packages that are only linked into the judge. An API crate must not depend on them.
     pub(super) only_for_suites: BTreeSet<String>,
     /// The folder in which the compiler finds the transitive dependencies of `libraries`.
@@ -96,7 +97,7 @@ pub(super) fn build(
     for course_crate in crates.map_err(Stop::usage)?.concat() {
         let unit = builder.prepare_unit(&course_crate)?;
         let file = builder.build(&unit)?;
-        builder.tools.libraries.insert(course_crate.name.clone(), file.clone());
+        builder.tools.libraries.insert(course_crate.name.clone(), Library::from_file(file.clone()));
         if course_crate.is_api {
             apis.insert(course_crate.name, file);
         } else {
@@ -221,7 +222,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn library(&self, name: &str) -> (String, PathBuf) {
-        (name.to_owned(), self.tools.libraries[name].clone())
+        (name.to_owned(), self.tools.libraries[name].file.clone())
     }
 
     /// Reads the manifest and the sources of `course_crate`, and resolves its dependencies.
@@ -261,7 +262,8 @@ impl Builder<'_> {
                      lab's `suite/` folder"
                 )));
             }
-            dependencies.push((dependency.name.clone(), library.clone()));
+            dependencies
+                .push((dependency.name.clone(), library.version_for(dependency).file.clone()));
         }
         let mut arguments = rustc::flags(&manifest.edition);
         if !course_crate.is_api {

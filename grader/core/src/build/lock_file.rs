@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use semver::Version;
 use serde::Deserialize;
 
+use super::allowed;
 use super::cargo::{Artifact, BuildOutputs};
+use super::manifest::Dependency;
 use crate::exit::{Result, SETUP, Stop};
 
 /// A compiled library that a submission may depend on.
@@ -17,6 +19,36 @@ pub(super) struct Library {
     pub(super) version: Version,
     /// The cargo features that the library was built with.
     pub(super) features: Vec<String>,
+    /// The same package in an older, incompatible version, if the toolkit provides that one, too.
+    pub(super) older: Option<Box<Self>>,
+}
+
+impl Library {
+    /// Describes a library whose version and features are never checked.
+    pub(super) fn from_file(file: PathBuf) -> Self {
+        Self { file, version: Version::new(0, 0, 0), features: Vec::new(), older: None }
+    }
+
+    /// Returns this library and its older versions, newest first.
+    pub(super) fn versions(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(Some(self), |library| library.older.as_deref())
+    }
+
+    /// Returns the newest version that `dependency` accepts. If it accepts none, returns the newest
+    /// version, so that an error message recommends that version.
+    pub(super) fn version_for(&self, dependency: &Dependency) -> &Self {
+        self.versions()
+            .find(|library| allowed::accepts(dependency, &library.version))
+            .unwrap_or(self)
+    }
+
+    /// Points this library and its older versions to the files of the same names in `folder`.
+    pub(super) fn relocate(&mut self, folder: &Path) {
+        self.file = folder.join(self.file.file_name().unwrap_or_default());
+        if let Some(older) = &mut self.older {
+            older.relocate(folder);
+        }
+    }
 }
 
 /// A parsed `Cargo.lock`, which records the exact version of each package's dependencies.
@@ -59,7 +91,15 @@ impl LockFile {
     ) -> BTreeMap<String, Library> {
         let locked = self.package.iter().find(|locked| locked.name == package);
         let dependencies = locked.into_iter().flat_map(|locked| &locked.dependencies);
-        dependencies.filter_map(|dependency| self.library(dependency, built)).collect()
+        let mut oldest_first: Vec<_> =
+            dependencies.filter_map(|dependency| self.library(dependency, built)).collect();
+        oldest_first.sort_by_key(|(_, library)| library.version.clone());
+        let mut libraries = BTreeMap::new();
+        for (name, library) in oldest_first {
+            let older = libraries.remove(&name).map(Box::new);
+            libraries.insert(name, Library { older, ..library });
+        }
+        libraries
     }
 
     /// Returns the package name and the library for the lock file entry `dependency`, or `None` if
@@ -75,6 +115,7 @@ impl LockFile {
             file: artifact.file.clone(),
             version: Version::parse(version).ok()?,
             features: artifact.features.clone(),
+            older: None,
         };
         Some((name.to_owned(), library))
     }
@@ -100,7 +141,10 @@ impl LockFile {
             let version = library.version.to_string();
             self.package.iter().find(|locked| locked.name == *name && locked.version == version)
         };
-        let mut pending: Vec<&LockedPackage> = libraries.iter().filter_map(find_locked).collect();
+        let versions = libraries
+            .iter()
+            .flat_map(|(name, newest)| newest.versions().map(move |library| (name, library)));
+        let mut pending: Vec<&LockedPackage> = versions.filter_map(find_locked).collect();
         let mut seen = BTreeSet::new();
         let mut files = BTreeSet::new();
         while let Some(locked) = pending.pop() {

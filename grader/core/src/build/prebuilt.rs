@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use semver::Version;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::cargo::BuildOutputs;
@@ -128,11 +127,10 @@ impl BuiltCrates {
         let mut for_suites = self.lock.dependencies_of(HARNESS, &self.outputs);
         for_suites.retain(|package, _| !for_apis.contains_key(package));
         let only_for_suites = for_suites.keys().cloned().chain([HARNESS.to_owned()]).collect();
-        let libraries = for_suites.into_iter().chain(for_apis);
-        let libraries = libraries.map(|(package, library)| (package, library.file));
+        let harness = (HARNESS.to_owned(), Library::from_file(harness.to_owned()));
         CompilerSetup {
             rustc: compiler.tool("rustc"),
-            libraries: libraries.chain([(HARNESS.to_owned(), harness.to_owned())]).collect(),
+            libraries: for_suites.into_iter().chain(for_apis).chain([harness]).collect(),
             only_for_suites,
             dependency_dir,
         }
@@ -180,15 +178,14 @@ impl Prebuilt {
             for (package, file) in course.apis {
                 allowed_files.push(file.clone());
                 course_apis.push(package.clone());
-                let version = Version::new(0, 0, 0);
-                libraries.insert(package, Library { file, version, features: Vec::new() });
+                libraries.insert(package, Library::from_file(file));
             }
         }
         let library_folder = isolated_folder(&allowed_files, &cache_root).map_err(copy_error)?;
         for library in libraries.values_mut() {
             // Refer to the library through its link in `library_folder`. That folder contains every
             // library that a submission may use.
-            library.file = library_folder.join(library.file.file_name().unwrap_or_default());
+            library.relocate(&library_folder);
         }
         let folder = common_folder(&files, &cache_root).map_err(copy_error)?;
         Ok(Self {
@@ -235,7 +232,7 @@ impl Prebuilt {
         let toolkit_libraries =
             self.libraries.iter().filter(|(package, _)| !self.course_apis.contains(package));
         for file in toolkit_libraries
-            .map(|(_, library)| &library.file)
+            .flat_map(|(_, newest)| newest.versions().map(|library| &library.file))
             .chain([&self.node, &self.suites().toolkit_judge])
         {
             let content = std::fs::read(file).map_err(|error| {
@@ -273,6 +270,7 @@ impl Prebuilt {
             let uses_labrt = manifest.dependencies.iter().any(|other| other.package == "labrt");
             return Err(refuse(allowed::rejection_message(package, &names, uses_labrt)));
         };
+        let library = library.version_for(dependency);
         if !TOOLKIT_PACKAGES.contains(&package.as_str()) && !self.course_apis.contains(package) {
             allowed::check(dependency, &library.version, &library.features).map_err(refuse)?;
         }
