@@ -16,7 +16,6 @@ pub const ALL: &[Format] = &[
     gradescope::FORMAT,
     classroom50::FORMAT,
     junit::FORMAT,
-    crate::github_classroom::FORMAT,
 ];
 
 /// An output format for reports, with its name and its render functions.

@@ -249,35 +249,6 @@ mod of_classroom50 {
     }
 }
 
-mod of_github_classroom {
-    use base64::Engine;
-    use base64::prelude::BASE64_STANDARD;
-    use reports::github_classroom::{render, render_failure};
-
-    use super::*;
-
-    fn decode_result(line: &str) -> Value {
-        serde_json::from_slice(&BASE64_STANDARD.decode(line).unwrap()).unwrap()
-    }
-
-    #[test]
-    fn github_classroom_status_is_the_worst_test_status() {
-        let status = |report| decode_result(&render(report, &Scheme::default()))["status"].clone();
-        let all = sample_reports();
-        let statuses: Vec<Value> = all.iter().map(status).collect();
-        assert_eq!(statuses, ["pass", "fail", "fail", "error", "fail", "error", "error"]);
-        let failed = decode_result(&render_failure("it does not build", "why"));
-        assert_eq!(failed["tests"][0]["message"], "it does not build\nwhy");
-    }
-
-    #[test]
-    fn github_classroom_result_includes_the_file_and_line_of_a_failure() {
-        let json = decode_result(&render(&flaky_report(), &Scheme::default()));
-        assert_eq!(json["tests"][2]["filename"], "src/replication.rs");
-        assert_eq!(json["tests"][2]["line_no"], 120);
-    }
-}
-
 mod of_github {
     use super::*;
 

@@ -18,7 +18,7 @@ use reports::classroom50::{self, About};
 use reports::format::{Format, Options, Ungraded};
 use reports::github::{Mistake, annotations};
 use reports::units::plural;
-use reports::{Report, Writer, github_classroom, gradescope, junit, visible};
+use reports::{Report, Writer, gradescope, junit, visible};
 
 use crate::cli::OutputArgs;
 use crate::exit::{self, Result, Stop};
@@ -107,10 +107,9 @@ impl Outputs {
             }
         }
         let github = args.github.unwrap_or(false);
-        let github_formats = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
         let is_public = base.has_remote_readers
             || github
-            || files.iter().any(|(format, _)| github_formats.contains(&format.name));
+            || files.iter().any(|(format, _)| format.name == classroom50::FORMAT.name);
         Ok(Self {
             is_public,
             shows_hidden: base.shows_hidden,

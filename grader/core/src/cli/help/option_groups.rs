@@ -48,7 +48,6 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
             "github",
             "gradescope",
             "classroom50",
-            "github-classroom",
             "logs",
             "no-history",
         ],
