@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | `counts` | generates the sections that count the tests and the solutions of the corpus |
 //! | `files` | finds the Markdown files of this repository |
+//! | `layout` | checks the folder, the name and the dependencies of each crate |
 //! | `links` | checks links, anchors and the table of contents |
 //! | `manifests` | checks that manifests declare which libraries have unit tests and doctests |
 //! | `repeated` | checks the sections of pages that are generated from the code |
@@ -14,6 +15,7 @@
 
 mod counts;
 mod files;
+mod layout;
 mod links;
 mod manifests;
 mod repeated;

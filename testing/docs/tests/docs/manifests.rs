@@ -16,7 +16,7 @@ use crate::files::repository_root;
 /// The languages of code blocks that rustdoc does not compile.
 const UNCOMPILED_LANGUAGES: [&str; 6] = ["text", "toml", "json", "console", "sh", "ignore"];
 
-fn read_manifest(folder: &Path) -> Table {
+pub(crate) fn read_manifest(folder: &Path) -> Table {
     fs::read_to_string(folder.join("Cargo.toml")).expect("a manifest").parse().expect("TOML")
 }
 
