@@ -36,7 +36,7 @@ impl Scheme {
         } else {
             return;
         };
-        if !report.notes.iter().any(|existing| existing == note) {
+        if !report.notes.iter().any(|existing| existing.text == note) {
             report.add_note(note, subject);
         }
     }

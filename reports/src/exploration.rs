@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use protocol::{Failure, FailureKind, Policy};
+use protocol::{Failure, FailureKind, NotObserved, Policy};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{PropertyReport, Seed, SubmissionInfo, Tool, Warning};
@@ -186,7 +186,7 @@ impl Exploration {
     pub fn conclusion(&self) -> Conclusion {
         let is_unobserved = |property: &PropertyReport| {
             let is_excused =
-                matches!(&*property.reasons, [only] if only.reason == protocol::NOT_SHOWN);
+                matches!(&*property.reasons, [only] if only.reason == NotObserved::NotShown);
             property.standing == PropertyVerdict::NotObserved && !is_excused
         };
         if !self.violations.is_empty() {

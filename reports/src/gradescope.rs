@@ -335,14 +335,14 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     } else {
         totals_lines(report, score)
     };
-    let has_explanation = report.subjects.iter().any(|note| note.subject == Subject::Deadline);
+    let has_explanation = report.notes_about(Subject::Deadline).next().is_some();
     if report.interrupted && !has_explanation {
         lines.push(
             "The grader was interrupted, so some planned runs were not completed.".to_owned(),
         );
     }
     let hidden = |id: &str| (options.visibility)(id) != Visibility::Visible;
-    lines.extend(without(report, hidden).labelled_remarks());
+    lines.extend(without(report, hidden).remarks().map(|remark| remark.labelled()));
     lines.join("\n")
 }
 

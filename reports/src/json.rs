@@ -12,14 +12,11 @@ use confine::files::{self, Links, Unreadable};
 use protocol::harmless;
 use serde::{Deserialize, Serialize};
 
-use crate::exploration;
 use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
-// This re-export keeps the path that `ReadError` had before version 0.3.
-#[doc(hidden)]
-pub use crate::stored::ReadError;
-use crate::stored::StoredFile;
+use crate::stored::{ReadError, StoredFile};
 use crate::verdict::PropertyVerdict;
+use crate::{exploration, old_reports};
 
 /// The output format that the flag `--json` selects.
 pub const FORMAT: Format = Format {
@@ -103,7 +100,8 @@ impl Report {
             }
         }
         harmless::clean_json(&mut json, &PATH_FIELDS);
-        let report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
+        let mut report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
+        old_reports::upgrade_report(&mut report);
         let inconsistency = report.tests().find_map(find_inconsistency);
         inconsistency.map_or(Ok(report), |reason| Err(file.invalid(reason)))
     }

@@ -99,7 +99,7 @@ fn heading(report: &Report) -> String {
     for (name, message) in plain_text::describe_overruns(report) {
         let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
     }
-    for remark in report.remarks() {
+    for remark in report.remarks().map(|remark| remark.text) {
         let _ = write!(text, "\nNote: {}\n", code_span(&remark));
     }
     text

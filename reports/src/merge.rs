@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use protocol::SuiteKind;
 
 use crate::model::{ComparedRun, Report, Seed, TestReport};
+use crate::old_reports;
 use crate::origins::Origins;
 use crate::part::{End, Line, Part, PartError, Plan, RunTimeline};
 use crate::remarks::{Note, Subject};
@@ -65,8 +66,6 @@ impl Parts {
             origins.add_shard(part.shard, path)?;
             parts.push(part);
         }
-        let mut plan = plan;
-        plan.suites.retain(|suite| plan.is_named || suite.implemented);
         Ok(Self { plan, files: parts, origins })
     }
 
@@ -101,8 +100,7 @@ impl Parts {
                                 "shard {} stopped before all its runs were completed",
                                 part.shard
                             );
-                            end.subjects.push(Note::new(&note, Subject::Session));
-                            end.notes.push(note);
+                            end.notes.push(Note::new(&note, Subject::Session));
                         }
                         planned.add_scenarios(std::mem::take(&mut end.planned), &mut aggregate);
                         ends.push((part.session.started, end));
@@ -130,6 +128,7 @@ impl Parts {
                 add_timelines(test, timelines);
             }
         }
+        old_reports::upgrade_report(&mut report);
         Ok(Merged { report, unfinished })
     }
 }
@@ -316,25 +315,18 @@ fn aggregate_next_part(
 /// Combines the session metadata of all shards. The result has the earliest start time, the
 /// deduplicated notes and the weakest sandbox.
 fn session_without_logs(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
-    let mut notes: Vec<String> = Vec::new();
+    let mut notes: Vec<Note> = Vec::new();
     let end_notes = ends.iter().flat_map(|(_, end)| &end.notes);
     for note in sessions.iter().flat_map(|session| &session.notes).chain(end_notes) {
         if !notes.contains(note) {
             notes.push(note.clone());
         }
     }
-    let mut subjects: Vec<Note> = Vec::new();
-    let end_subjects = ends.iter().flat_map(|(_, end)| &end.subjects);
-    for note in sessions.iter().flat_map(|session| &session.subjects).chain(end_subjects) {
-        if !subjects.contains(note) {
-            subjects.push(note.clone());
-        }
-    }
     let sandboxes = || sessions.iter().filter_map(|session| session.sandbox.as_ref());
     let weakest =
         sandboxes().max_by_key(|sandbox| (sandbox.mode == "off", sandbox.missing().count()));
     let first = sessions.iter().min_by_key(|session| session.started).expect("there is a part");
-    Session { sandbox: weakest.cloned(), logs: None, notes, subjects, ..first.clone() }
+    Session { sandbox: weakest.cloned(), logs: None, notes, ..first.clone() }
 }
 
 /// Returns the wall-clock time from the earliest start to the latest end of any shard.

@@ -22,6 +22,7 @@ pub use self::suite::{Evidence, IterationReport, IterationTime, SuiteReport};
 pub use self::test::{
     ComparedRun, FailureGroup, PropertyReport, Reason, SampledRun, Spread, TestReport, Warning,
 };
+use crate::remarks::Note;
 use crate::sandbox::Sandbox;
 use crate::score::Marks;
 use crate::verdict::{NOT_RUN, TestVerdict};
@@ -87,12 +88,9 @@ pub struct Report {
     #[cfg_attr(test, schemars(!default))]
     pub sandbox: Option<Sandbox>,
     /// Notes about the whole session.
-    pub notes: Vec<String>,
-    /// The notes together with their subjects, which determine where each note is shown. The list
-    /// covers the entries of `notes`. It also covers the notes that are shown after the compiler
-    /// errors if a lab does not build.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub subjects: Vec<crate::remarks::Note>,
+    #[serde(flatten, with = "crate::remarks::stored")]
+    #[cfg_attr(test, schemars(with = "crate::remarks::stored::StoredNotes"))]
+    pub notes: Vec<Note>,
     /// The folder that contains the logs of failed runs, if it exists.
     pub logs: Option<String>,
 }

@@ -20,7 +20,9 @@ use serde_json::Value;
 use thiserror::Error;
 
 use crate::model::{ComparedRun, Report, Seed};
+use crate::old_reports;
 use crate::outcome::RunOutcome;
+use crate::remarks::Note;
 use crate::shard::Shard;
 use crate::source_check::SourceCheck;
 use crate::tally::Session;
@@ -57,17 +59,18 @@ pub struct Plan {
     pub suites: Vec<SuiteInfo>,
     /// Number of runs of each test.
     pub count: u64,
-    /// Whether all of `suites` were selected. The value is `false` only in a file from before
-    /// version 2.0, which also lists the suites of the labs that the submission does not implement.
-    pub is_named: bool,
+    /// Whether all of `suites` were selected. The value is `true` in every plan that is written,
+    /// and in every plan that [`Part::plan`] returns.
+    #[serde(rename = "is_named")]
+    pub has_only_selected_suites: bool,
     /// The inputs that the runs depend on, such as the submission's sources and the toolkit. The
     /// key is the name of the input.
     pub made_with: BTreeMap<String, String>,
     /// The full IDs of the selected tests that the course hides from students.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hidden: Vec<String>,
-    /// A hash of the tests and limits in the course's settings. `None` in a file from before
-    /// version 2.0.
+    /// A hash of the tests and limits in the course's settings. `None` if the file does not
+    /// record the hash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<String>,
 }
@@ -118,7 +121,7 @@ impl Line {
                 None => from_json(json),
             }?;
         if let Self::Run(run) = &mut line {
-            crate::legacy::infer_disturbed(run);
+            old_reports::upgrade_run(run);
         }
         Ok(line)
     }
@@ -141,11 +144,8 @@ pub struct End {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disturbed: BTreeMap<String, u64>,
     /// Notes about the whole shard.
-    pub notes: Vec<String>,
-    /// The notes with their subjects. A subject determines where its note is shown. See
-    /// [`Report::subjects`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub subjects: Vec<crate::remarks::Note>,
+    #[serde(flatten, with = "crate::remarks::stored")]
+    pub notes: Vec<Note>,
     /// The timeline files that were written for some of the shard's runs.
     pub timelines: Vec<RunTimeline>,
 }
@@ -196,7 +196,6 @@ impl End {
                 .map(|test| (test.id.clone(), test.disturbed_runs))
                 .collect(),
             notes: report.notes.clone(),
-            subjects: report.subjects.clone(),
             timelines: timelines.collect(),
         }
     }
@@ -356,7 +355,8 @@ impl Part {
     /// # Errors
     /// Returns an error if the line is not a valid plan.
     pub fn plan(&self, line: &[u8]) -> Result<Plan, PartError> {
-        from_json(line).map_err(|reason| self.error(&format!("is damaged at line 2: {reason}")))
+        let plan = from_json(line).map(old_reports::upgrade_plan);
+        plan.map_err(|reason| self.error(&format!("is damaged at line 2: {reason}")))
     }
 
     /// Reopens the file, and returns a reader for the lines after the head and the plan.

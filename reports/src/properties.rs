@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::{Failure, Observation, Record};
+use protocol::{Failure, NotObserved, Observation, Record};
 
 use crate::distinct::Distinct;
 use crate::model::{PropertyReport, Reason};
@@ -11,12 +11,6 @@ use crate::verdict::PropertyVerdict;
 
 /// Maximum number of properties that are stored for one test.
 pub(crate) const PROPERTY_CAP: usize = 50;
-
-/// Explains why a property was not checked, if a run wrote no result record, or if its record does
-/// not mention the property.
-///
-/// Reports store this string as a code, so it must not be reworded. Users see another text.
-pub(crate) const NOT_REPORTED_REASON: &str = "the run ended before it could report this";
 
 /// The accumulated results of each property over the runs of one test.
 #[derive(Clone, Debug, Default)]
@@ -32,8 +26,8 @@ struct PropertyTally {
     not_observed: u64,
     violated: u64,
     checks: u64,
-    reasons: Distinct,
-    avoidable: Option<String>,
+    reasons: Distinct<NotObserved>,
+    avoidable: Option<NotObserved>,
 }
 
 impl Properties {
@@ -93,7 +87,7 @@ impl Properties {
             add(&mut tally.not_observed, report.not_observed);
             report.avoidable.iter().for_each(|reason| tally.add_avoidable(reason));
             for Reason { reason, runs } in &report.reasons {
-                if reason == NOT_REPORTED_REASON {
+                if *reason == NotObserved::NotReported {
                     // Subtract the runs that did not report the property, because `listed` counts
                     // them again from the total number of runs.
                     tally.not_observed = tally.not_observed.saturating_sub(*runs);
@@ -134,9 +128,9 @@ impl PropertyTally {
     /// Records why the submission's design prevented the checkers from observing the property. Only
     /// the alphabetically first reason is stored, so that the result does not depend on the order
     /// of the runs.
-    fn add_avoidable(&mut self, reason: &str) {
-        if self.avoidable.as_deref().is_none_or(|current| reason < current) {
-            self.avoidable = Some(reason.to_owned());
+    fn add_avoidable(&mut self, reason: &NotObserved) {
+        if self.avoidable.as_ref().is_none_or(|current| reason < current) {
+            self.avoidable = Some(reason.clone());
         }
     }
 
@@ -148,7 +142,7 @@ impl PropertyTally {
         let mut reasons: Vec<Reason> =
             self.reasons.listed().into_iter().map(Reason::from).collect();
         if unreported > 0 {
-            reasons.push(Reason { reason: NOT_REPORTED_REASON.to_owned(), runs: unreported });
+            reasons.push(Reason { reason: NotObserved::NotReported, runs: unreported });
             reasons.sort_by_key(|reason| std::cmp::Reverse(reason.runs));
         }
         PropertyReport {
@@ -178,7 +172,7 @@ mod tests {
             property: property.to_owned(),
             checks: run,
             avoidable: run.is_multiple_of(2),
-            not_observed,
+            not_observed: not_observed.map(NotObserved::Other),
         };
         let reason = run.is_multiple_of(3).then(|| format!("no leader in {run} s"));
         let all = vec![watched("election safety", None), watched("log matching", reason)];

@@ -1,27 +1,40 @@
 //! Builds the notes and warnings that a report shows about the whole session.
 
+pub(crate) mod stored;
+
+use std::collections::BTreeSet;
+
 use protocol::{Isolation, harmless};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Report, TestReport};
+use crate::plain_text;
 use crate::verdict::TestVerdict;
-use crate::{legacy, plain_text};
 
 /// A note in a report, together with its subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[non_exhaustive]
 pub struct Note {
     /// The text of the note, as a single line.
     pub text: String,
     /// The subject of the note, which determines where the note is shown.
     pub subject: Subject,
+    /// Whether the note is part of the error of a lab that does not build. A report shows the note
+    /// with that error, and does not repeat it among the notes about the session.
+    #[serde(skip)]
+    pub is_in_build_error: bool,
 }
 
 impl Note {
     /// Creates a note. `text` is sanitized and converted to a single line.
     pub fn new(text: &str, subject: Subject) -> Self {
-        Self { text: harmless::line(text), subject }
+        Self { text: harmless::line(text), subject, is_in_build_error: false }
+    }
+
+    /// Returns the text, prefixed with `note: ` or `warning: `.
+    pub(crate) fn labelled(&self) -> String {
+        let label = if self.subject == Subject::Warning { "warning" } else { "note" };
+        format!("{label}: {}", self.text)
     }
 }
 
@@ -29,7 +42,6 @@ impl Note {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Subject {
     /// The note is about the whole session.
     Session,
@@ -47,26 +59,6 @@ pub enum Subject {
     Suites(Vec<String>),
     /// The note says how the time limit or a busy machine affected the result. It names no test.
     Deadline,
-}
-
-/// Prefix of the note that lists the submitted files that were replaced by the course's versions.
-pub const REPLACED: &str =
-    "changes to these files were ignored, because the grader uses the course's versions";
-/// Prefix of the note that lists the submitted files that were ignored. See also [`REPLACED`].
-pub const LEFT_OUT: &str =
-    "these submitted files were ignored, because they are not among the course's files";
-
-/// Prefix of the warning about a lock that bypasses the runtime.
-#[doc(hidden)]
-pub const UNSEEN_LOCK: &str = "the tests cannot search for race conditions around this lock, \
-    because the simulator cannot see the lock";
-
-/// Returns the notes about replaced or ignored files among `lines`, without duplicates. Removes the
-/// prefix `note: `, which a note has when it follows compiler errors.
-#[deprecated = "this function only recognizes the note texts of old releases. Use \
-                `Report::subjects` instead"]
-pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    legacy::file_notes(lines)
 }
 
 /// Number of names that a remark shows when it shortens a long list of tests.
@@ -87,11 +79,12 @@ pub fn listed(names: &[&str]) -> Option<String> {
 
 impl Report {
     /// Returns all notes and warnings about the session, one line each.
-    pub fn remarks(&self) -> impl Iterator<Item = String> {
-        let notes = self.notes.iter().cloned();
-        let notes = notes.chain(self.uncharged_violations()).chain(self.disputes());
-        let notes = notes.chain(self.disturbed()).chain(self.paced());
-        notes.chain(self.given_up()).chain(self.unobserved()).chain(self.isolation_note())
+    pub fn remarks(&self) -> impl Iterator<Item = Note> {
+        let derived = self.uncharged_violations().into_iter().chain(self.disputes());
+        let derived = derived.chain(self.disturbed()).chain(self.paced()).chain(self.given_up());
+        let derived = derived.chain(self.unobserved()).chain(self.isolation_note());
+        let notes = self.notes.iter().filter(|note| !note.is_in_build_error).cloned();
+        notes.chain(derived.map(|text| Note::new(&text, Subject::Session)))
     }
 
     /// Returns a remark if the servers shared a process in any run that tested the submission.
@@ -109,49 +102,22 @@ impl Report {
             .filter(|_| suites.any(|suite| suite.tests.iter().any(has_shared_run)))
     }
 
-    /// Returns the [remarks](Self::remarks) as lines of plain text, each prefixed with `note: ` or
-    /// `warning: `.
-    pub(crate) fn labelled_remarks(&self) -> impl Iterator<Item = String> {
-        self.remarks().map(|remark| self.label_remark(&remark))
-    }
-
-    /// Prefixes `remark`, which is one of the [remarks](Self::remarks), with `note: ` or
-    /// `warning: `.
-    pub(crate) fn label_remark(&self, remark: &str) -> String {
-        let is_note = self.notes.iter().any(|note| note == remark);
-        let is_warning = is_note && self.note_subject(remark) == Subject::Warning;
-        format!("{}: {remark}", if is_warning { "warning" } else { "note" })
-    }
-
     /// Adds a note with the given subject to the report.
     pub fn add_note(&mut self, text: &str, subject: Subject) {
-        let note = Note::new(text, subject);
-        self.notes.push(note.text.clone());
-        self.subjects.push(note);
+        self.notes.push(Note::new(text, subject));
     }
 
-    /// Returns the subject of `note`. If the report stores no subject for the note, the subject is
-    /// inferred from the text.
-    pub(crate) fn note_subject(&self, note: &str) -> Subject {
-        let stored = self.subjects.iter().find(|stored| stored.text == note);
-        stored.map_or_else(|| legacy::infer_subject(note, self), |stored| stored.subject.clone())
+    /// Returns the texts of the notes about `subject`.
+    pub(crate) fn notes_about(&self, subject: Subject) -> impl Iterator<Item = &str> {
+        self.notes.iter().filter(move |note| note.subject == subject).map(|note| &*note.text)
     }
 
     /// Returns one line for each part of the submission that was not graded as uploaded, for
     /// example because files were replaced or ignored.
     pub(crate) fn notes_on_files(&self) -> Vec<String> {
-        if !self.subjects.is_empty() {
-            let mut seen = std::collections::BTreeSet::new();
-            let notes = self.subjects.iter().filter(|note| note.subject == Subject::Files);
-            return notes
-                .filter(|note| seen.insert(&note.text))
-                .map(|note| note.text.clone())
-                .collect();
-        }
-        let unbuilt = self.unbuilt();
-        let details = unbuilt.iter().flat_map(|lab| &lab.failure.details);
-        let notes = legacy::file_notes(self.notes.iter().chain(details).map(String::as_str));
-        unbuilt.iter().map(|lab| lab.failure.message.clone()).chain(notes).collect()
+        let mut seen = BTreeSet::new();
+        let notes = self.notes_about(Subject::Files);
+        notes.filter(|text| seen.insert(*text)).map(str::to_owned).collect()
     }
 
     /// Returns one sentence for each group of suites that exceeded its shared time limit. The
@@ -164,8 +130,7 @@ impl Report {
     /// time limit.
     #[doc(hidden)]
     pub fn has_skipped_runs(&self) -> bool {
-        let has_deadline =
-            self.notes.iter().any(|note| self.note_subject(note) == Subject::Deadline);
+        let has_deadline = self.notes_about(Subject::Deadline).next().is_some();
         let may_have_failed_fast = self.totals.failed_runs > 0 && !has_deadline;
         self.tests().any(|test| {
             if test.given_up {

@@ -54,10 +54,8 @@ pub struct Session {
     /// The sandbox protections that apply to the runs.
     pub sandbox: Option<Sandbox>,
     /// Notes about the whole session.
-    pub notes: Vec<String>,
-    /// The subject of each note. See [`Report::subjects`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub subjects: Vec<Note>,
+    #[serde(flatten, with = "crate::remarks::stored")]
+    pub notes: Vec<Note>,
 }
 
 /// Accumulates the outcomes of a session's runs, and builds reports from them.
@@ -199,8 +197,7 @@ impl Aggregate {
             suites,
             iterations: self.iterations.iter().map(IterationTimes::report).collect(),
             sandbox: session.sandbox.clone(),
-            notes: session.notes.iter().map(|note| harmless::line(note)).collect(),
-            subjects: session.subjects.clone(),
+            notes: session.notes.clone(),
             logs: session.logs.as_ref().map(|path| path.to_string_lossy().into_owned()),
         }
     }
@@ -318,7 +315,7 @@ struct TestTally {
     properties: Properties,
     /// For each property, the number of runs that passed although they violated the property.
     passed_violations: BTreeMap<String, u64>,
-    warnings: Distinct,
+    warnings: Distinct<protocol::Warning>,
     /// The iteration number and the seed of the earliest run that produced a warning.
     earliest_warning: Option<(u64, u64)>,
     /// Maps each warning to the iteration number and the replay command of the earliest run that
@@ -347,7 +344,7 @@ impl TestTally {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.paced_runs += u64::from(record.was_paced);
-            self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
+            self.warnings.add(outcome.iteration, &record.warnings);
             let has_violation = record.watched.iter().any(|watched| watched.violated);
             let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
             let is_replaced = record.is_replacement && !outcome.replay.is_empty();
@@ -361,10 +358,11 @@ impl TestTally {
                 let candidate = (outcome.iteration, outcome.replay.clone());
                 if self.warning_replays.len() < DISTINCT_CAP {
                     self.warning_replays
-                        .entry(shape(&cut(warning)))
+                        .entry(shape(&cut(&warning.message)))
                         .or_insert_with(|| candidate.clone());
                 }
-                if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(warning))) {
+                if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(&warning.message)))
+                {
                     *earliest = candidate.min(earliest.clone());
                 }
             }
@@ -438,10 +436,9 @@ impl TestTally {
         for failure in failures.iter_mut().filter(|_| !self.is_exploration) {
             crate::replay::add_failure_rate(&mut failure.replay, failure.runs, runs + errors);
         }
-        let warning = |(message, runs): (String, u64)| {
-            let replay =
-                self.warning_replays.get(&shape(&message)).map(|(_, replay)| replay.clone());
-            Warning { message, runs, replay }
+        let warning = |(warning, runs): (protocol::Warning, u64)| {
+            let earliest = self.warning_replays.get(&shape(&warning.message));
+            Warning::new(warning, runs, earliest.map(|(_, replay)| replay.clone()))
         };
         TestReport {
             verdict: self.verdict(),

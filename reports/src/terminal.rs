@@ -65,7 +65,7 @@ pub fn render(report: &Report, options: Options) -> String {
     findings::print_failures(&mut page, report);
     warnings::print_warnings(&mut page, report);
     page.blank_line();
-    for remark in report.labelled_remarks() {
+    for remark in report.remarks().map(|remark| remark.labelled()) {
         page.wrapped(0, &remark);
     }
     if let Some(sandbox) = &report.sandbox {

@@ -27,9 +27,10 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
     let suites = report.suites.iter().map(|suite| visible_suite(suite, &hidden));
     let suites: Vec<SuiteReport> = suites.filter(|suite| !suite.tests.is_empty()).collect();
     let mut notes = report.notes.clone();
-    notes.retain(|note| !reveals_hidden_test(&report.note_subject(note), report, &hidden));
-    let mut subjects = report.subjects.clone();
-    subjects.retain(|note| notes.contains(&note.text));
+    // A build error may belong to a lab whose tests are all hidden.
+    notes.retain(|note| {
+        !note.is_in_build_error && !reveals_hidden_test(&note.subject, report, &hidden)
+    });
     let mut marks = report.score.clone();
     if let Some(marks) = &mut marks {
         let scores = suites.iter().flat_map(|suite| &suite.tests).filter_map(|test| test.score);
@@ -47,7 +48,6 @@ pub fn without(report: &Report, hidden: impl Fn(&str) -> bool) -> Report {
         suites,
         iterations,
         notes,
-        subjects,
         score: marks,
         ..report.clone()
     }
@@ -94,8 +94,7 @@ pub(crate) fn remark_rows(report: &Report, hidden: &dyn Fn(&str) -> bool) -> Vec
         }
         (name, text)
     });
-    let deadline_notes = report.subjects.iter().filter(|note| note.subject == Subject::Deadline);
-    let deadline_notes: Vec<&str> = deadline_notes.map(|note| note.text.as_str()).collect();
+    let deadline_notes: Vec<&str> = report.notes_about(Subject::Deadline).collect();
     let deadline = (!deadline_notes.is_empty())
         .then(|| ("incomplete grading".to_owned(), deadline_notes.join("\n")));
     let overruns = plain_text::describe_overruns(&visible_report);

@@ -515,7 +515,7 @@ const HOSTILE_TEXT: &str = "</script><script>document.title='owned'</script><img
 fn nothing_hostile_runs(tools: &BrowserTools) {
     let mut report = flaky_report();
     HOSTILE_TEXT.clone_into(&mut report.submission.name);
-    report.notes.push(HOSTILE_TEXT.to_owned());
+    report.notes.push(crate::fixtures::raw_note(HOSTILE_TEXT));
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
         test.id = format!("{}{HOSTILE_TEXT}", test.id);
         HOSTILE_TEXT.clone_into(&mut test.description);

@@ -145,7 +145,7 @@ fn missing_runs_of_a_test_without_points_deduct_nothing_but_cause_a_note() {
     report.suites[0].tests[TEST_WITHOUT_POINTS].planned += 1;
     Scheme::default().mark(&mut report);
     assert_eq!(story(&report)[0], "20 of 20 points");
-    assert_eq!(report.remarks().filter(|note| note.contains("may be too high")).count(), 1);
+    assert_eq!(report.remarks().filter(|note| note.text.contains("may be too high")).count(), 1);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn score_of_only_tests_without_points_says_that_a_failure_costs_points() {
         scheme.mark(&mut report);
         scheme.mark(&mut report);
         assert_eq!(story(&report)[0], "0 of 0 points");
-        let notes = report.remarks().filter(|note| note.contains("costs as much as"));
+        let notes = report.remarks().filter(|note| note.text.contains("costs as much as"));
         assert_eq!(notes.count(), expected_notes);
     }
 }

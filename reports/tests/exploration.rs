@@ -23,7 +23,7 @@ fn property_report(
     reason_text: Option<&str>,
 ) -> PropertyReport {
     let runs = |verdict| if standing == verdict { 1_200 } else { 0 };
-    let reason = |text: &str| Reason { reason: text.to_owned(), runs: 1_200 };
+    let reason = |text: &str| Reason { reason: text.to_owned().into(), runs: 1_200 };
     PropertyReport {
         property: name.to_owned(),
         standing,
@@ -146,6 +146,7 @@ fn undetermined_exploration() -> Exploration {
         policy: Some(Policy::Fifo),
         warnings: vec![Warning {
             replay: None,
+            kind: None,
             message: "server 0: kill took longer than 1 s".into(),
             runs: 3,
         }],

@@ -37,7 +37,7 @@ fn sample_reports() -> Vec<Report> {
 /// Returns `report` with `text` inserted into the fields that a submission can influence.
 fn with_untrusted_text(mut report: Report, text: &str) -> Report {
     text.clone_into(&mut report.submission.name);
-    report.notes.push(text.to_owned());
+    report.notes.push(crate::fixtures::raw_note(text));
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
         for failure in &mut test.failures {
             text.clone_into(&mut failure.message);

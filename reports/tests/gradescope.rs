@@ -72,7 +72,9 @@ fn gradescope_results_match_the_schema() {
 fn gradescope_output_omits_notes_that_mention_a_hidden_test() {
     let mut report = unfinished_report();
     let ids: Vec<String> = report.tests().map(|test| test.id.clone()).collect();
-    report.notes = vec![format!("not run: {}", ids[0]), format!("not run: {}", ids[2])];
+    for id in [&ids[0], &ids[2]] {
+        report.add_note(&format!("not run: {id}"), Subject::Tests(vec![id.clone()]));
+    }
     let hides = |id: &str| if id == ids[2] { Visibility::Hidden } else { Visibility::Visible };
     let results = results_without_tests(&render(&report, options(&Scheme::default(), &hides)));
     let output = results["output"].as_str().unwrap();

@@ -37,7 +37,7 @@ fn hostile_text() -> impl Strategy<Value = String> {
 fn reload_with_text(mut report: Report, text: &str) -> Report {
     report.submission.name = text.to_owned();
     report.submission.path = Some(text.to_owned());
-    report.notes.push(text.to_owned());
+    report.notes.push(crate::fixtures::raw_note(text));
     report.logs = Some(text.to_owned());
     for suite in &mut report.suites {
         suite.title = text.to_owned();

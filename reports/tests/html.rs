@@ -70,7 +70,7 @@ fn html_report_text_matches_the_snapshot() {
 #[test]
 fn html_report_shows_the_failure_before_the_seed_and_the_notes() {
     let mut report = flaky_report();
-    report.notes.push("a note on the sandbox".to_owned());
+    report.notes.push(crate::fixtures::raw_note("a note on the sandbox"));
     let text = visible_text(&render(&report));
     let (before, after) = text.split_once("Details of the failure").unwrap();
     for fact in [&*report.started.to_string(), "a note on the sandbox"] {
@@ -412,7 +412,7 @@ proptest! {
         let with = |text: &str| {
             let mut report = flaky_report();
             report.submission.name = text.to_owned();
-            report.notes.push(text.to_owned());
+            report.notes.push(crate::fixtures::raw_note(text));
             for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
                 text.clone_into(&mut test.id);
                 text.clone_into(&mut test.description);

@@ -17,6 +17,7 @@ mod iterations;
 mod json;
 mod merge;
 mod narrowed_logs;
+mod old_reports;
 mod properties;
 mod schemas;
 mod score;

@@ -32,7 +32,7 @@ fn plan(count: u64) -> Plan {
     Plan {
         suites: vec![part2_suite(TEST_COUNT)],
         count,
-        is_named: true,
+        has_only_selected_suites: true,
         made_with,
         hidden: Vec::new(),
         settings: None,

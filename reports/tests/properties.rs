@@ -27,7 +27,7 @@ fn run_counts(property: &PropertyReport) -> (u64, u64, u64) {
 }
 
 fn reasons(property: &PropertyReport) -> Vec<(&str, u64)> {
-    property.reasons.iter().map(|reason| (reason.reason.as_str(), reason.runs)).collect()
+    property.reasons.iter().map(|reason| (reason.reason.stored_name(), reason.runs)).collect()
 }
 
 #[test]

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use reports::counts::SuiteCounts;
 use reports::gradescope::{self, Output, Visibility};
 use reports::html::timelines::Timelines;
+use reports::remarks::{Note, Subject};
 use reports::score::{Flaky, Scheme, Score, story};
 use reports::terminal::Options;
 use reports::visible::without;
@@ -102,25 +103,28 @@ fn terminal_html_markdown_and_gradescope_explain_the_score_identically() {
 fn student_report_reveals_nothing_about_hidden_tests() {
     let id = "part2/reconcile-long-logs";
     let mut full = with_scores(flaky_report(), &scheme_with_flaky_rule(Flaky::Proportional));
-    full.notes = vec![format!("{id} was odd"), "plain".into()];
+    let plain = [Note::new("plain", Subject::Session)];
+    full.add_note(&format!("{id} was odd"), Subject::Tests(vec![id.to_owned()]));
+    full.notes.extend(plain.clone());
     let tests = full.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     tests.filter(|test| test.id == id).for_each(|test| test.given_up = true);
-    assert_eq!(full.remarks().filter(|remark| remark.contains(id)).count(), 2);
+    assert_eq!(full.remarks().filter(|remark| remark.text.contains(id)).count(), 2);
     let seen = without(&full, |test| test == id);
     let on_terminal = terminal::render(&seen, Options { width: 80, color: false });
     let text = format!("{}{on_terminal}", json::render(&seen));
     assert!(!text.contains("reconcile"), "{text}");
     assert!(!text.contains("stopped early"), "{text}");
-    assert_eq!(seen.notes, ["plain"]);
+    assert_eq!(seen.notes, plain);
     assert_eq!(seen.totals.tests, 2);
     assert_eq!(
         story(&seen)[0],
         "10 of 20 points for the tests shown (other tests also count toward the grade)"
     );
     assert_eq!(without(&full, |_| false), full);
-    // A note must also be removed if it mentions a suite whose tests are all hidden.
-    full.notes[0] = "part2 runs on the real clock only".to_owned();
-    assert_eq!(without(&full, |test| test.starts_with("part2/")).notes, ["plain"]);
+    // A note must also be removed if it is about a suite whose tests are all hidden.
+    full.notes[0] =
+        Note::new("part2 runs on the real clock only", Subject::Suites(vec!["part2".into()]));
+    assert_eq!(without(&full, |test| test.starts_with("part2/")).notes, plain);
 }
 
 #[test]

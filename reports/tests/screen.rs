@@ -4,6 +4,7 @@
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind};
+use protocol::{Warning, WarningKind};
 use reports::Report;
 use reports::remarks::Subject;
 use reports::terminal::summary::{self, Layout};
@@ -137,13 +138,32 @@ fn warnings_of_the_same_kind_are_printed_once_with_the_number_of_tests() {
     let runs = runs.map(|(test, fact)| {
         let mut run = passed_run(test, 0);
         let warning = format!("departure (one vote a term): server {test} {fact}");
-        run.record.as_mut().unwrap().warnings = vec![warning];
+        let kind = WarningKind::Departure("one vote a term".to_owned());
+        run.record.as_mut().unwrap().warnings = vec![Warning::new(kind, warning)];
         run
     });
     let report = build_report(vec![part2_suite(3)], 1, runs, false);
     let text = summary::render(&report, Options { width: 300, ..WINDOW }, 1);
     assert_eq!(text.matches("departure").count(), 1, "{text}");
     assert!(text.contains("in 3 runs of 3 tests, for example part2/"), "{text}");
+}
+
+#[test]
+fn warnings_are_printed_separately_if_their_kinds_or_their_words_differ() {
+    let warnings = [
+        vec![Warning::at("src/a.rs:1:1", "a thread spins"), "server 1 is slow".into()],
+        vec![Warning::at("src/a.rs:2:1", "a thread spins"), "server 2 is slow".into()],
+        vec!["server 1 is noisy".into()],
+    ];
+    let runs = warnings.into_iter().enumerate().map(|(test, warnings)| {
+        let mut run = passed_run(test, 0);
+        run.record.as_mut().unwrap().warnings = warnings;
+        run
+    });
+    let report = build_report(vec![part2_suite(3)], 1, runs, false);
+    let text = summary::render(&report, Options { width: 300, ..WINDOW }, 1);
+    let counts = ["spins", "is slow", "is noisy"].map(|words| text.matches(words).count());
+    assert_eq!(counts, [2, 1, 1], "{text}");
 }
 
 #[test]

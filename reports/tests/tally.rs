@@ -190,7 +190,8 @@ fn arbitrary_runs() -> impl Strategy<Value = Vec<RunOutcome>> {
             3 => internal_error_run(test, iteration),
             4 => {
                 let mut run = passed_run(test, iteration);
-                run.record.as_mut().unwrap().warnings = vec![format!("{iteration} threads left")];
+                run.record.as_mut().unwrap().warnings =
+                    vec![format!("{iteration} threads left").into()];
                 run
             }
             5 => {

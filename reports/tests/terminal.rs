@@ -206,9 +206,9 @@ fn report_of_a_slow_suite_on_the_real_clock_matches_the_snapshot() {
     let mut slow =
         build_report(vec![suite], 3, (0..3).map(|iteration| passed_run(0, iteration)), false);
     slow.clock = Clock::Real;
-    slow.notes.push(
-        "address randomisation could not be switched off: operation not permitted".to_owned(),
-    );
+    slow.notes.push(crate::fixtures::raw_note(
+        "address randomisation could not be switched off: operation not permitted",
+    ));
     assert_snapshot!(render_plain(&slow, 80));
 }
 

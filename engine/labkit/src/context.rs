@@ -197,7 +197,10 @@ impl Context {
     /// still explain a later failure.
     #[doc(hidden)]
     pub fn warn_overdue(&self, message: String) {
-        self.warn(explained(message, &self.threads_by_node(), labrt::world::elapsed()).0);
+        let (threads, now) = (self.threads_by_node(), labrt::world::elapsed());
+        let culprit = labrt::waits::describe_culprit(&message, &threads, now);
+        let kind = culprit.and_then(|culprit| culprit.kind);
+        self.warn(protocol::Warning { message: explained(message, &threads, now).0, kind });
     }
 
     fn threads_by_node(&self) -> Vec<Vec<waits::Thread>> {

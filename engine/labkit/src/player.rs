@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 
 use labrt::time::{Duration, Instant, MAX_DRIFT_PERCENT};
 use labrt::{Clock, stall, thread, world};
+use protocol::{Warning, WarningKind};
 use scenario::stall::Stall;
 #[doc(inline)]
 pub use scenario::{Access, Trigger};
@@ -121,11 +122,12 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 && !stall::has_reached(place)
             {
                 let reached = stall::reached_places().join(", ");
-                self.cluster.ctx().warn(format!(
+                let message = format!(
                     "no thread stalled at {place}, because this is not one of the lines at which \
                      threads could stall in this run: {}",
                     if reached.is_empty() { "none" } else { &reached }
-                ));
+                );
+                self.cluster.ctx().warn(Warning::new(WarningKind::UnreachedStall, message));
             }
         }
     }

@@ -13,6 +13,8 @@
 use std::io;
 use std::panic::Location;
 
+use protocol::Warning;
+
 use crate::context::{self, Runtime};
 use crate::os;
 use crate::world::{self, Busy, Config, Outcome};
@@ -86,7 +88,7 @@ pub trait Host: Send {
     /// Receives a note that may explain a busy-waiting thread. The guest's statistics contain the
     /// note too, but the host may stop the guest before the guest returns its statistics.
     #[doc(hidden)]
-    fn note(&mut self, _note: String) {}
+    fn note(&mut self, _note: Warning) {}
 }
 
 /// Prepares a process that will run a guest simulation, or that will be forked into such processes.

@@ -12,6 +12,7 @@ use protocol::clue::WAITS_WITH_LOCK;
 use protocol::hint::Explanation;
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
+use protocol::{Warning, WarningKind};
 
 use crate::context::{self, Runtime};
 use crate::os::source_paths;
@@ -118,6 +119,11 @@ pub fn here() -> Vec<Thread> {
 /// );
 /// ```
 pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
+    describe_waits(worlds, now).into_iter().map(|line| line.message).collect()
+}
+
+/// Returns the lines of [`told`], each with the source location that the line is about.
+pub(crate) fn describe_waits(worlds: &[Vec<Thread>], now: Duration) -> Vec<Warning> {
     let mut causes = Vec::new();
     for world in worlds {
         for thread in world {
@@ -139,11 +145,11 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
     };
     causes.sort_by_key(sort_key);
     let omitted = causes.split_off(causes.len().min(MAX_CAUSES));
-    let mut lines: Vec<String> = causes.iter().map(|cause| cause.describe(now)).collect();
+    let mut lines: Vec<Warning> = causes.iter().map(|cause| cause.describe(now)).collect();
     match omitted.iter().map(|cause| cause.threads.len()).sum() {
         0 => {}
         1 => lines.push("and 1 more thread".into()),
-        count => lines.push(format!("and {count} more threads")),
+        count => lines.push(format!("and {count} more threads").into()),
     }
     lines
 }
@@ -188,7 +194,8 @@ pub fn has_culprit(worlds: &[Vec<Thread>], now: Duration) -> bool {
 
 /// Describes a thread that has waited for a long time while it holds a lock that other threads
 /// need. If `message` starts with the name of a server, threads of that server are preferred.
-fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<String> {
+#[doc(hidden)]
+pub fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Option<Warning> {
     let holders = worlds.iter().flat_map(|world| {
         world.iter().filter_map(|thread| match lock_role(thread, world) {
             LockRole::Holder(held, waiter_count) => {
@@ -209,11 +216,12 @@ fn describe_culprit(message: &str, worlds: &[Vec<Thread>], now: Duration) -> Opt
         },
     )?;
     let name = if thread.name.is_empty() { "a thread" } else { &thread.name };
-    let location = match thread.at.as_ref().filter(|at| source_paths::is_submission_code(at)) {
-        Some(at) => format!(" at {at}"),
-        None => format!(" (the thread took the lock at {})", held.at),
+    let (at, location) = match thread.at.as_ref().filter(|at| source_paths::is_submission_code(at))
+    {
+        Some(at) => (at, format!(" at {at}")),
+        None => (&held.at, format!(" (the thread took the lock at {})", held.at)),
     };
-    Some(format!("{name} {WAITS_WITH_LOCK} {}{location}", wait.what))
+    Some(Warning::at(at, format!("{name} {WAITS_WITH_LOCK} {}{location}", wait.what)))
 }
 
 /// The role of a thread in the contention for locks.
@@ -297,7 +305,7 @@ impl WaitCause<'_> {
         self.threads.iter().filter_map(|thread| thread.wait.as_ref()?.since).min()
     }
 
-    fn describe(&self, now: Duration) -> String {
+    fn describe(&self, now: Duration) -> Warning {
         let is_single = self.threads.len() == 1;
         let mut text = self.format_names();
         match &self.threads[0].wait {
@@ -329,7 +337,9 @@ impl WaitCause<'_> {
                 held.at
             );
         }
-        text
+        let location =
+            self.contended_lock.map(|(held, _)| &held.at).or(self.threads[0].at.as_ref());
+        Warning { message: text, kind: location.cloned().map(WarningKind::Location) }
     }
 
     /// Formats the names of the threads, such as `server 0/applier, server 1/applier and 3 more`.

@@ -83,7 +83,7 @@ fn run_on_real_clock(pipes: Pipes, first_turn: Turn, start: Start, submission: M
 /// Sends the outcome of the incarnation to the judge: the runtime's notes, the busy-waiting
 /// threads, and the reason why the incarnation ended.
 fn report_outcome(mailbox: &Mailbox, Outcome { end, stats }: Outcome<()>) {
-    stats.notes.into_iter().for_each(|note| mailbox.send(Output::Note(note)));
+    stats.warnings.into_iter().for_each(|note| mailbox.send(Output::Note(note)));
     for Busy { thread, at } in stats.busy {
         mailbox.send(Output::Busy { thread, at });
     }

@@ -8,6 +8,7 @@ use labrt::guest::{self, Host, Pause};
 use labrt::waits::{self, Thread};
 use labrt::world::Busy;
 use labrt::{diagnosis, stall};
+use protocol::Warning;
 use protocol::node::frame::{Broken, Channel};
 use protocol::node::{Event, Output, Report, Turn};
 
@@ -120,7 +121,7 @@ impl Host for JudgeLink {
         self.mailbox.send(Output::Busy { thread, at });
     }
 
-    fn note(&mut self, note: String) {
+    fn note(&mut self, note: Warning) {
         self.mailbox.send(Output::Note(note));
     }
 }

@@ -4,7 +4,7 @@
 //! is first recorded, and gets a note about how much is missing. Truncating it again with the same
 //! limits changes nothing.
 
-use crate::{Failure, Record};
+use crate::{Failure, NotObserved, Record, Warning, WarningKind};
 
 /// Maximum number of characters in one string, including the truncation note.
 const MAX_TEXT_CHARS: usize = 2_000;
@@ -26,6 +26,9 @@ struct ListLimits {
 
 /// The size limits for the details of a failure, and for the list of warnings.
 const DETAILS_LIMITS: ListLimits = ListLimits { max_lines: 200, max_chars: 24_000 };
+
+/// Maximum length of the property or the source location in the kind of a warning, in bytes.
+const MAX_SUBJECT_BYTES: usize = 200;
 
 /// The size limits for the event history of an exploration run. The toolkit writes this history,
 /// not the submission.
@@ -67,6 +70,23 @@ fn cut_lines(lines: &[String], limits: ListLimits) -> Vec<String> {
     kept_lines
 }
 
+/// Truncates `warnings` like the details of a failure. A warning loses its kind if the kind's
+/// subject is too long, or contains a control character, which needs six bytes in JSON.
+fn cut_warnings(warnings: Vec<Warning>) -> Vec<Warning> {
+    let (messages, kinds): (Vec<_>, Vec<_>) =
+        warnings.into_iter().map(|warning| (warning.message, warning.kind)).unzip();
+    let fits = |subject: &String| {
+        subject.len() <= MAX_SUBJECT_BYTES && !subject.contains(char::is_control)
+    };
+    let lines = cut_lines(&messages, DETAILS_LIMITS).into_iter().zip(messages).zip(kinds);
+    let to_warning = |((line, message), mut kind): ((String, String), Option<WarningKind>)| {
+        let is_omission_note = line != cut(&message);
+        kind.take_if(|kind| is_omission_note || kind.subject_mut().is_some_and(|text| !fits(text)));
+        Warning { message: line, kind }
+    };
+    lines.map(to_warning).collect()
+}
+
 impl Failure {
     /// Returns this failure with all of its strings truncated to a length that fits into a record.
     #[must_use]
@@ -92,12 +112,11 @@ impl Record {
         // `log_focus` filters the log by a key. Drop the filter if its key is too long, because a
         // truncated key would match no event.
         self.log_focus.take_if(|focus| cut(&focus.key) != focus.key);
-        self.warnings = cut_lines(&self.warnings, DETAILS_LIMITS);
+        self.warnings = cut_warnings(self.warnings);
         self.history = cut_lines(&self.history, HISTORY_LIMITS);
         self.situations.truncate(MAX_SITUATIONS);
-        for watched in &mut self.watched {
-            watched.not_observed = watched.not_observed.as_deref().map(cut);
-        }
+        let reasons = self.watched.iter_mut().filter_map(|watched| watched.not_observed.as_mut());
+        reasons.filter_map(NotObserved::custom_text_mut).for_each(|text| *text = cut(text));
         self
     }
 }
@@ -128,7 +147,7 @@ mod tests {
             violated: false,
             property: "log matching".to_owned(),
             checks: u64::MAX,
-            not_observed: Some(reason.clone()),
+            not_observed: Some(reason.clone().into()),
             avoidable: true,
         };
         Record {
@@ -144,7 +163,10 @@ mod tests {
             keeps_points: true,
             was_paced: true,
             watched: extra_lines.iter().take(16).map(watched).collect(),
-            warnings: details.clone(),
+            warnings: details
+                .iter()
+                .map(|text| Warning::at("a".repeat(MAX_SUBJECT_BYTES), text))
+                .collect(),
             history: details.iter().chain(&extra_lines).cloned().collect(),
             leads: [crate::Lead::ForgottenVote].into(),
             situations: vec![u32::MAX; 2 * MAX_SITUATIONS],

@@ -17,7 +17,7 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::{Failure, Record};
+use crate::{Failure, NotObserved, Record, Warning, WarningKind};
 
 /// Sanitizes `text` into a single line. Line breaks are escaped.
 #[must_use]
@@ -195,10 +195,15 @@ impl Record {
         self.failure = self.failure.map(Failure::harmless);
         self.final_failure = self.final_failure.map(|failure| Box::new(failure.harmless()));
         self.log_focus.iter_mut().for_each(|focus| sanitize_in_place(&mut focus.key));
-        self.warnings.iter_mut().chain(&mut self.history).for_each(sanitize_in_place);
+        self.history.iter_mut().for_each(sanitize_in_place);
+        for Warning { message, kind } in &mut self.warnings {
+            sanitize_in_place(message);
+            kind.iter_mut().filter_map(WarningKind::subject_mut).for_each(sanitize_in_place);
+        }
         for watched in &mut self.watched {
             sanitize_in_place(&mut watched.property);
-            watched.not_observed.iter_mut().for_each(sanitize_in_place);
+            let reason = watched.not_observed.iter_mut();
+            reason.filter_map(NotObserved::custom_text_mut).for_each(sanitize_in_place);
         }
         sanitize_in_place(&mut self.trace_hash);
         self

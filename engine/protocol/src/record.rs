@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Cause, Clock, Failure, Request};
+use crate::{Cause, Clock, Failure, NotObserved, Request, Warning};
 
 /// Whether a run passed or failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +28,7 @@ pub struct Watched {
     /// The reason why the run could not observe the property, or `None` if it could. A property
     /// with zero `checks` also counts as not observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub not_observed: Option<String>,
+    pub not_observed: Option<NotObserved>,
     /// Whether a change to the submission could make the property observable. If so, the text in
     /// `not_observed` ends with a description of that change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -39,24 +39,6 @@ pub struct Watched {
     pub violated: bool,
 }
 
-/// The value of [`Watched::not_observed`] if the property depends on events that a correct solution
-/// need not report. An exploration can still pass if a property is unobserved only for this reason.
-///
-/// Reports store this string as a code, so it must not be reworded. Users see another text.
-pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
-
-/// The value of [`Watched::not_observed`] if the test could not create the situation that it needs.
-///
-/// Reports store this string as a code, so it must not be reworded. Users see another text.
-pub const NOT_REACHED: &str = "the test could not bring about the situation that it needs";
-
-/// The reason in [`Observation::NotObserved`] if no event of the run could have violated the
-/// property.
-///
-/// Reports store this string as a code, so it must not be reworded. Users see another text.
-#[doc(hidden)]
-pub const NEVER_CHECKED: &str = "nothing was seen that could have violated it";
-
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observation<'a> {
@@ -64,7 +46,7 @@ pub enum Observation<'a> {
     Held,
     /// The property could not be checked for the given reason, so it is unknown whether the
     /// property holds.
-    NotObserved(&'a str),
+    NotObserved(&'a NotObserved),
     /// The run violated the property.
     Violated,
 }
@@ -77,7 +59,7 @@ impl Watched {
         match (&self.not_observed, self.checks) {
             _ if self.violated || violated == Some(&self.property) => Observation::Violated,
             (Some(reason), _) => Observation::NotObserved(reason),
-            (None, 0) => Observation::NotObserved(NEVER_CHECKED),
+            (None, 0) => Observation::NotObserved(&NotObserved::NeverChecked),
             (None, 1..) => Observation::Held,
         }
     }
@@ -183,8 +165,8 @@ pub struct Record {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_paced: bool,
     /// Warnings for the user. A warning does not fail the run.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    #[serde(flatten, with = "crate::warning::stored")]
+    pub warnings: Vec<Warning>,
     /// The properties that were checked throughout the run. Empty if the test checks no such
     /// properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -324,7 +306,7 @@ mod tests {
     use crate::FailureKind;
 
     fn watched(checks: u64, not_observed: Option<&str>) -> Watched {
-        let not_observed = not_observed.map(str::to_owned);
+        let not_observed = not_observed.map(|text| NotObserved::Other(text.to_owned()));
         Watched { property: "log matching".to_owned(), checks, not_observed, ..Watched::default() }
     }
 
@@ -332,8 +314,8 @@ mod tests {
     fn unchecked_property_is_reported_as_not_observed() {
         assert_eq!(watched(1, None).observation(None), Observation::Held);
         let unread = watched(1, Some("a message could not be read"));
-        let reason = Observation::NotObserved("a message could not be read");
-        assert_eq!(unread.observation(None), reason);
+        let reason = NotObserved::Other("a message could not be read".into());
+        assert_eq!(unread.observation(None), Observation::NotObserved(&reason));
         assert!(matches!(watched(0, None).observation(None), Observation::NotObserved(_)));
     }
 

@@ -123,7 +123,7 @@ fn report_observer_panic(panic: &(dyn Any + Send), is_strict: bool) -> Amendment
         if is_strict && result.passed() {
             result.ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
         } else if let Some(record) = &mut result.record {
-            record.warnings.push(message);
+            record.warnings.push(message.into());
         }
     })
 }

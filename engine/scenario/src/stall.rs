@@ -36,15 +36,6 @@ pub(crate) fn parse_place(word: &str) -> Option<String> {
     (!file.is_empty() && !file.contains(';')).then(|| format!("{file}:{line}"))
 }
 
-/// Returns whether `warning` says that no thread has reached the place of a stall event. The
-/// warning is about the scenario, so it is of interest only if the user wrote that scenario.
-#[doc(hidden)]
-pub fn is_unreached_place_warning(warning: &str) -> bool {
-    ["no thread stalled at ", "no goroutine stalled at "]
-        .iter()
-        .any(|start| warning.starts_with(start))
-}
-
 /// Returns the place of each stall event in a run's `history`, or `None` for a skipped event.
 ///
 /// An event's line in the history consists of the time, the action in the scenario's text format,

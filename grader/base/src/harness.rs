@@ -24,9 +24,6 @@ pub const TOOL_LIMITS: Limits = Limits {
     cpu_s: Some(600),
 };
 
-/// Prefix of a note in [`Harness::notes`] that lists tests that are not in the catalogue.
-pub const UNGRADED_TESTS: &str = "some tests are not graded";
-
 /// A callback that selects the suites to run from a catalogue and returns their IDs. If a Go
 /// submission covers a whole course, only the labs of the selected suites are built.
 pub type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
@@ -73,10 +70,9 @@ pub struct Harness {
     /// A hash of the course's own labs, scenarios and limits, or `None` if the course defines none.
     pub course: Option<String>,
     /// Notes about the inputs of the build, which are included in reports.
-    pub notes: Vec<String>,
-    /// The entries of `notes` that concern a specific subject, such as certain files or tests,
-    /// rather than the whole session. Each entry is stored with its subject.
-    pub subjects: Vec<Note>,
+    pub notes: Vec<Note>,
+    /// Notes that list the submission's or the course's tests that are not in the catalogue.
+    pub ungraded_test_notes: Vec<String>,
     /// Build errors of individual labs, for a Go submission that covers a whole course and builds
     /// only in part. The tests of these labs fail.
     pub unbuilt: Vec<Stop>,
@@ -103,7 +99,7 @@ impl Harness {
             catalogue,
             course: None,
             notes: Vec::new(),
-            subjects: Vec::new(),
+            ungraded_test_notes: Vec::new(),
             unbuilt: Vec::new(),
             toolkit_time: Duration::ZERO,
         }

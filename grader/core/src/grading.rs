@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use grader_base::harness::UNGRADED_TESTS;
 use jiff::Timestamp;
 use protocol::{Clock, Isolation, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
@@ -156,7 +155,7 @@ impl<'a> Grading<'a> {
             settings: Some(crate::build::settings_hash(&base.settings)?.unwrap_or_default()),
             suites: self.suites.clone(),
             count: self.plan.count,
-            is_named: true,
+            has_only_selected_suites: true,
             made_with: crate::build::run_inputs(self.harness, self.source),
         })
     }
@@ -223,19 +222,11 @@ impl<'a> Grading<'a> {
     /// Returns the section of the report that describes the session as a whole.
     pub fn session_info(&self, logs: &LogFolder, base: &BaseConfig) -> reports::Session {
         let environment = &self.plan.environment;
-        let Harness { notes, subjects, .. } = self.harness;
-        let to_note = |text: &String| {
-            let session_note = Note::new(text, Subject::Session);
-            subjects
-                .iter()
-                .find(|subject_note| subject_note.text == session_note.text)
-                .cloned()
-                .unwrap_or(session_note)
-        };
-        let mut notes: Vec<Note> = notes.iter().map(to_note).collect();
+        let mut notes = self.harness.notes.clone();
         // A user who selects tests with `--test` does not expect the other tests to run.
-        if self.plan.selection.test_pattern.is_some() {
-            notes.retain(|note| !note.text.starts_with(UNGRADED_TESTS));
+        if self.plan.selection.test_pattern.is_none() {
+            let texts = self.harness.ungraded_test_notes.iter();
+            notes.extend(texts.map(|text| Note::new(text, Subject::Session)));
         }
         notes.extend(self.clock_mismatch_note());
         let simulated =
@@ -257,7 +248,6 @@ impl<'a> Grading<'a> {
                         lab is not a Raft with the same structure as MIT's Raft lab";
             notes.push(Note::new(text, Subject::Session));
         }
-        let other_notes = notes.iter().filter(|note| !subjects.contains(note));
         let mut sandbox = metadata::harness_sandbox_info(self.harness, environment.clock);
         sandbox.isolation = self.effective_isolation();
         reports::Session {
@@ -269,8 +259,7 @@ impl<'a> Grading<'a> {
             started: Timestamp::now(),
             logs: Some(logs.folder().to_owned()),
             sandbox: Some(sandbox),
-            subjects: subjects.iter().chain(other_notes).cloned().collect(),
-            notes: notes.into_iter().map(|note| note.text).collect(),
+            notes,
         }
     }
 
@@ -390,9 +379,7 @@ impl<'a> Grading<'a> {
             collector.logs.write_error().map(|text| Note::new(text, Subject::Runs));
         let unfinished = MissingRuns { session, collector, deadline: self.deadline };
         let early_end_notes = unfinished.early_end_notes().filter(|_| ended_early);
-        for note in log_error_note.into_iter().chain(early_end_notes) {
-            report.add_note(&note.text, note.subject);
-        }
+        report.notes.extend(log_error_note.into_iter().chain(early_end_notes));
         if let Some(forecast) = &collector.forecast {
             forecast.discard_disturbed_runs(report);
             if forecast.is_out_of_time() {

@@ -6,7 +6,9 @@ use std::io::{self, BufRead, BufWriter, Write};
 use std::path::Path;
 
 use protocol::hint::Explanation;
-use protocol::{Clock, Failure, FailureKind, Request, Verdict, cut, harmless};
+use protocol::{
+    Clock, Failure, FailureKind, Request, Verdict, Warning, WarningKind, cut, harmless,
+};
 use recording::{Dialect, Findings, Inference, Played, Review, Standstill};
 use runner::{Amendment, Ending, Observer, RunResult};
 
@@ -80,7 +82,9 @@ impl Observer for RecordingObserver {
         // those reasons. Skip this for a scenario, because a test ID and a seed do not identify a
         // scenario's run.
         let properties = review.findings.watched.iter_mut().filter(|_| request.scenario.is_none());
-        for reason in properties.filter_map(|watched| watched.not_observed.as_mut()) {
+        for reason in
+            properties.filter_map(|watched| watched.not_observed.as_mut()?.custom_text_mut())
+        {
             if let Some(prefix) = reason.strip_suffix(" s)") {
                 *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
@@ -176,7 +180,7 @@ impl Observer for RecordingObserver {
 }
 
 impl Violations {
-    fn apply_findings(self, result: &mut RunResult, findings: Findings, warnings: &[String]) {
+    fn apply_findings(self, result: &mut RunResult, findings: Findings, warnings: &[Warning]) {
         let Findings { violation, watched } = findings;
         let kind = result.failure().map(|failure| failure.kind);
         let is_untested = matches!(kind, Some(FailureKind::Internal | FailureKind::NotImplemented));
@@ -187,7 +191,7 @@ impl Violations {
         }
         if let Some(record) = &mut result.record {
             record.watched = watched;
-            record.warnings.extend(warnings.iter().map(|warning| cut(&harmless::line(warning))));
+            record.warnings.extend(warnings.iter().map(sanitized));
         }
         let Some(violation) = violation.map(|violation| violation.harmless().bounded()) else {
             return;
@@ -204,7 +208,9 @@ impl Violations {
                 )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
-                record.warnings.push(format!("{}: {}", violation.title(), violation.message));
+                let kind = WarningKind::Violation(violation.violated().unwrap_or_default().into());
+                let message = format!("{}: {}", violation.title(), violation.message);
+                record.warnings.push(Warning::new(kind, message));
                 record.history = violation.details;
                 return;
             }
@@ -263,12 +269,17 @@ fn replace_player_failure(result: &mut RunResult, played: &Played) {
     }
 }
 
+/// Sanitizes and truncates the message of `warning`, which may quote the submission's data.
+fn sanitized(warning: &Warning) -> Warning {
+    Warning { message: cut(&harmless::line(&warning.message)), kind: warning.kind.clone() }
+}
+
 /// Copies the history and the statistics of a scenario into the result of its run. The reported
 /// duration ends at the first violation, as it does for labs in Rust.
 fn add_scenario_report(result: &mut RunResult, played: Played) {
     let Some(record) = &mut result.record else { return };
     record.history = played.history.iter().map(|line| harmless::line(line)).collect();
-    record.warnings.extend(played.warnings.iter().map(|warning| harmless::line(warning)));
+    record.warnings.extend(played.warnings.iter().map(sanitized));
     record.virtual_s = played.violated_s.unwrap_or(record.virtual_s);
     record.situations = played.situations;
     record.leads = played.leads;

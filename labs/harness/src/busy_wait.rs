@@ -3,22 +3,23 @@
 //! A busy wait causes a warning, or a failure if the course sets a limit and the run exceeds it.
 
 use labrt::world::Busy;
-use protocol::{Failure, FailureKind};
+use protocol::{Failure, FailureKind, Warning};
 
 /// Advice that is appended to each message about a busy-waiting thread.
 const ADVICE: &str = "Add a sleep to the loop, or wait on a condition variable or a channel";
 
 /// Returns the runtime's `notes`, preceded by a warning for each busy-waiting thread. A loop gets
-/// no warning if a note, such as the note about a closed channel, already names the same location.
-pub(crate) fn add_warnings(busy_threads: &[Busy], notes: Vec<String>) -> Vec<String> {
-    let is_explained = |busy: &Busy| notes.iter().any(|note| note.contains(&busy.at));
+/// no warning if a note, such as the note about a closed channel, is about the same location.
+pub(crate) fn add_warnings(busy_threads: &[Busy], notes: Vec<Warning>) -> Vec<Warning> {
+    let is_explained = |busy: &Busy| notes.iter().any(|note| note.location() == Some(&busy.at));
     let unexplained = busy_threads.iter().filter(|busy| !is_explained(busy));
     [unexplained.map(format_warning).collect(), notes].concat()
 }
 
 /// Formats the warning for a busy-waiting thread.
-fn format_warning(busy: &Busy) -> String {
-    format!("busy wait: {} (at {}). {ADVICE}", describe_thread(busy), busy.at)
+fn format_warning(busy: &Busy) -> Warning {
+    let message = format!("busy wait: {} (at {}). {ADVICE}", describe_thread(busy), busy.at);
+    Warning::at(&busy.at, message)
 }
 
 /// Returns a failure if the number of busy-waiting threads exceeds `limit`.
@@ -49,7 +50,7 @@ mod tests {
         let expected = "busy wait: thread `applier` checks a condition in a loop without blocking \
                         (at src/apply.rs:7:9). Add a sleep to the loop, or wait on a condition \
                         variable or a channel";
-        assert_eq!(format_warning(&busy), expected);
+        assert_eq!(format_warning(&busy), Warning::at("src/apply.rs:7:9", expected));
         let busy_threads = [busy];
         assert!(
             check_limit(None, &busy_threads).is_none()

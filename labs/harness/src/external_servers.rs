@@ -13,6 +13,7 @@ use json_lines::{Launcher, Lives, Mode, habits};
 use labapi::Submission;
 use protocol::{
     CONVERSATION, Cause, Clock, EXAMPLES, Failure, FailureKind, GREETING, Policy, Record, Request,
+    Warning,
 };
 
 use crate::execute::{run_in_world, world_config};
@@ -72,14 +73,16 @@ pub(crate) fn server_loss_cause(lives: &Lives) -> Option<Cause> {
 /// runs the determinism check. If the request has no server command, returns both unchanged.
 pub(crate) fn adapt_result(
     failure: Option<Failure>,
-    mut notes: Vec<String>,
+    mut notes: Vec<Warning>,
     request: &Request,
     lives: &Lives,
-) -> (Option<Failure>, Vec<String>) {
+) -> (Option<Failure>, Vec<Warning>) {
     let Some(command) = &request.command else { return (failure, notes) };
     // Remove the runtime's notes about the toolkit's threads that communicate with the servers,
     // because these notes do not help a student.
-    let was_busy = notes.extract_if(.., |note| note.contains(json_lines::SOURCES)).count() > 0;
+    let is_about_toolkit =
+        |note: &mut Warning| note.location().is_some_and(|at| at.contains(json_lines::SOURCES));
+    let was_busy = notes.extract_if(.., is_about_toolkit).count() > 0;
     let failure = failure.map(describe_threads_as_calls);
     let Some(timer) = lives.short_timer() else {
         return (check_determinism(failure, request, lives), notes);
@@ -106,7 +109,7 @@ pub(crate) fn adapt_result(
         }
         failure => {
             if was_busy || (failure.is_some() && timer.sends()) {
-                notes.insert(0, timer.describe());
+                notes.insert(0, timer.describe().into());
             }
             (check_determinism(failure, request, lives), notes)
         }
@@ -208,10 +211,10 @@ impl SpecialRun<'_> {
             Some(failure) if failure.kind.says_nothing() => Some(failure),
             Some(Failure { message, .. }) => {
                 let test = self.test;
-                record.warnings.push(format!(
+                record.warnings.push(Warning::from(format!(
                     "test `{test}` failed, so the protocol check did not cover the rest of that \
                      test. The failure was: {message}"
-                ));
+                )));
                 lives.unanswered().or_else(|| lives.retell(command, true))
             }
             None => lives.retell(command, true),

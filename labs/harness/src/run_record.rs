@@ -7,7 +7,9 @@ use labkit::{Context, Tally};
 use labrpc::Network;
 use labrt::waits::{explained, has_culprit};
 use labrt::world::{End, Outcome, Stats};
-use protocol::{Cause, Clock, Failure, Limits, Record, Request, Verdict, Watched};
+use protocol::{
+    Cause, Clock, Failure, Limits, NotObserved, Record, Request, Verdict, Warning, Watched,
+};
 
 use crate::nodes::Nodes;
 use crate::work::WorkResult;
@@ -60,7 +62,7 @@ impl FinishedRun<'_> {
             failure.details.extend(scenario::stall::describe(&record.history));
             failure
         });
-        let notes = busy_wait::add_warnings(&busy, stats.notes);
+        let notes = busy_wait::add_warnings(&busy, stats.warnings);
         #[cfg(feature = "json-lines")]
         let (failure, notes, cause) = {
             let had_passed = failure.is_none();
@@ -153,6 +155,7 @@ fn explain_with_node_threads(failure: Failure, nodes: &Nodes, stats: &mut Stats)
 
 fn watched_property(check: &labkit::PropertyCheck) -> Watched {
     let labkit::PropertyCheck { property, checks, not_observed, avoidable } = check.clone();
+    let not_observed = not_observed.map(NotObserved::from);
     Watched { property: property.to_owned(), checks, not_observed, avoidable, violated: false }
 }
 
@@ -166,7 +169,7 @@ fn finish_record(
     record: Record,
     failure: Option<Failure>,
     tally: Tally,
-    notes: Vec<String>,
+    notes: Vec<Warning>,
 ) -> Record {
     let mut warnings = tally.warnings;
     match failure {
@@ -180,7 +183,7 @@ fn finish_record(
             let existing_details = failure.details.clone();
             let is_new =
                 |note: &String| !existing_details.contains(note) && !failure.message.contains(note);
-            failure.details.extend(notes.into_iter().filter(is_new));
+            failure.details.extend(notes.into_iter().map(|note| note.message).filter(is_new));
             with_failure(Record { warnings, ..record }, failure)
         }
     }

@@ -137,9 +137,8 @@ class Timeline {
     this.fate = Uint8Array.from(events.fate);
     this.text = events.text;
     this.texts = events.texts;
-    // Files of earlier releases have no topics.
-    this.topics = events.topics ?? [];
-    this.topic = events.topic ?? [];
+    this.topics = events.topics;
+    this.topic = events.topic;
     this.steps = [];
     for (let i = 0; i < count; i += 1) if (this.kind[i] === Kind.step) this.steps.push(i);
     // The event that the reader has chosen.

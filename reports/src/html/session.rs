@@ -63,7 +63,7 @@ pub(super) fn notes(report: &Report) -> Vec<Remark> {
             ),
         );
     }
-    report.remarks().for_each(|remark| add(false, remark));
+    report.remarks().for_each(|remark| add(false, remark.text));
     notes
 }
 

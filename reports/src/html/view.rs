@@ -19,7 +19,6 @@ use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs};
 use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, count, duration, percent, plural};
-use crate::unobserved::reason_text;
 use crate::verdict::TestVerdict;
 use crate::{replay, views};
 
@@ -459,9 +458,7 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
         }
     }
     parts.push(plural(property.checks, "check"));
-    parts.extend(
-        property.reasons.iter().map(|Reason { reason, .. }| reason_text(reason).to_owned()),
-    );
+    parts.extend(property.reasons.iter().map(|Reason { reason, .. }| reason.to_string()));
     PropertyRow {
         name: sanitize_line(&property.property),
         standing: property.standing.to_string(),
@@ -469,7 +466,7 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
     }
 }
 
-fn warning_text(Warning { message, runs, replay }: &Warning) -> String {
+fn warning_text(Warning { message, runs, replay, .. }: &Warning) -> String {
     let replay = replay.as_ref().map_or_default(|command| format!("; replay: {command}"));
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }

@@ -1,7 +1,7 @@
 //! The types that store the results of one test in a report: its verdict, costs and failures.
 
 use protocol::hint::Explanation;
-use protocol::{Failure, FailureKind, Limits, TestInfo};
+use protocol::{Failure, FailureKind, Limits, NotObserved, TestInfo, WarningKind};
 use serde::{Deserialize, Serialize};
 
 use super::Seed;
@@ -329,7 +329,8 @@ pub struct PropertyReport {
     /// One of the `reasons`, if the student can avoid that reason by changing the submission. The
     /// text also describes the necessary change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub avoidable: Option<String>,
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub avoidable: Option<NotObserved>,
 }
 
 /// A reason why some runs could not observe a property.
@@ -337,15 +338,16 @@ pub struct PropertyReport {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Reason {
     /// The text of the reason, taken from the first run that reported it.
-    pub reason: String,
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub reason: NotObserved,
     /// Number of runs that reported this reason.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
 }
 
-impl From<(String, u64)> for Reason {
-    /// Converts a reason's text and the number of runs that reported it.
-    fn from((reason, runs): (String, u64)) -> Self {
+impl From<(NotObserved, u64)> for Reason {
+    /// Converts a reason and the number of runs that reported it.
+    fn from((reason, runs): (NotObserved, u64)) -> Self {
         Self { reason, runs }
     }
 }
@@ -356,6 +358,11 @@ impl From<(String, u64)> for Reason {
 pub struct Warning {
     /// The text of the warning, taken from the first run that produced it.
     pub message: String,
+    /// What the warning is about. One mistake causes warnings of the same kind, even if their
+    /// messages differ. Absent if only the message describes the warning.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<crate::schema::WarningKind>"))]
+    pub kind: Option<WarningKind>,
     /// Number of runs that produced this warning.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
@@ -365,10 +372,10 @@ pub struct Warning {
     pub replay: Option<String>,
 }
 
-impl From<(String, u64)> for Warning {
-    /// Converts a warning's text and the number of runs that produced it.
-    fn from((message, runs): (String, u64)) -> Self {
-        Self { message, runs, replay: None }
+impl Warning {
+    /// Creates the entry for `warning`, which `runs` runs have produced.
+    pub fn new(warning: protocol::Warning, runs: u64, replay: Option<String>) -> Self {
+        Self { message: warning.message, kind: warning.kind, runs, replay }
     }
 }
 

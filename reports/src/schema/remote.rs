@@ -34,6 +34,20 @@ impl<T: DeserializeOwned> JsonSchema for Names<T> {
     }
 }
 
+/// What a warning is about.
+#[derive(Serialize, JsonSchema)]
+#[serde(remote = "protocol::WarningKind", rename_all = "kebab-case")]
+pub(crate) enum WarningKind {
+    /// A Raft server departed from the rule in Figure 2 of the paper that has this name.
+    Departure(String),
+    /// The run violated the property with this name, but the course does not fail such a run.
+    Violation(String),
+    /// A thread busy-waits or blocks other threads. The value is the responsible source location.
+    Location(String),
+    /// No thread reached the source line at which the scenario wanted to stall threads.
+    UnreachedStall,
+}
+
 /// The scheduling policy, which decides which thread runs next on the simulated clock.
 #[derive(Serialize, JsonSchema)]
 #[serde(remote = "protocol::Policy", rename_all = "lowercase", tag = "name")]

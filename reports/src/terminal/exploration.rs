@@ -9,7 +9,6 @@ use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
 use crate::hint;
 use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
-use crate::unobserved::reason_text;
 use crate::verdict::PropertyVerdict;
 
 /// Maximum number of lines shown from a violation's details or history. The last lines are shown,
@@ -111,7 +110,7 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
             PropertyVerdict::NotObserved => {
                 let first_reason = reasons
                     .first()
-                    .map(|reason| format!(": {}", plain(reason_text(&reason.reason))));
+                    .map(|reason| format!(": {}", plain(&reason.reason.to_string())));
                 format!("not checked{}", first_reason.unwrap_or_default())
             }
             PropertyVerdict::Violated => plural(*violated, "run"),
@@ -141,7 +140,7 @@ fn print_warnings(page: &mut Page, warnings: &[Warning]) {
     }
     page.blank_line();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs, replay } in warnings {
+    for Warning { message, runs, replay, .. } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
         page.replay_command(2, replay.as_deref());
     }

@@ -4,12 +4,13 @@
 
 use std::collections::BTreeMap;
 
+use protocol::NotObserved;
+
 use super::Page;
 use super::text::TextStyle;
 use crate::groups::shape;
 use crate::model::SuiteReport;
 use crate::units::{count, plural};
-use crate::unobserved::reason_text;
 use crate::verdict::PropertyVerdict;
 
 /// Width of the column for the labels "held", "held in part", "not observed" and "violated", in
@@ -40,7 +41,7 @@ struct SuiteProperty<'a> {
 /// it.
 #[derive(Debug)]
 struct ReasonSource<'a> {
-    reason: &'a str,
+    reason: &'a NotObserved,
     runs: u64,
     tests: Vec<&'a str>,
 }
@@ -108,9 +109,10 @@ fn aggregate_properties(suite: &SuiteReport) -> Vec<(&str, SuiteProperty<'_>)> {
                 totals.violating_tests.push(test.short_id());
             }
             for reason in &property.reasons {
-                let source = totals.reasons.entry(shape(&reason.reason)).or_insert_with(|| {
-                    ReasonSource { reason: reason_text(&reason.reason), runs: 0, tests: Vec::new() }
-                });
+                let source =
+                    totals.reasons.entry(shape(reason.reason.stored_name())).or_insert_with(|| {
+                        ReasonSource { reason: &reason.reason, runs: 0, tests: Vec::new() }
+                    });
                 source.runs += reason.runs;
                 source.tests.push(test.short_id());
             }
@@ -159,7 +161,7 @@ impl SuiteProperty<'_> {
         reasons.sort_by_key(|reason| std::cmp::Reverse(reason.runs));
         let format_reason = |reason: &&ReasonSource<'_>| {
             if reason.tests.len() == self.test_count {
-                reason.reason.to_owned()
+                reason.reason.to_string()
             } else {
                 format!("{} ({})", reason.reason, format_test_list(&reason.tests))
             }

@@ -15,7 +15,7 @@ use super::{
 };
 use super::{slow_suite_warning, verdicts_line};
 use crate::model::{Report, TestReport};
-use crate::remarks::Subject;
+use crate::remarks::{Note, Subject};
 use crate::units::{percent, plural};
 use crate::verdict::TestVerdict;
 
@@ -162,14 +162,14 @@ impl<'a> Summary<'a> {
         let isolation = report.isolation_note();
         let was_not_run =
             |id: &String| report.tests().any(|test| test.id == *id && test.is_not_run());
-        let is_useful = |note: &String| match report.note_subject(note) {
-            Subject::Tests(ids) if self.has_stopped && report.notes.contains(note) => {
+        let is_useful = |note: &Note| match &note.subject {
+            Subject::Tests(ids) if self.has_stopped => {
                 ids.is_empty() || !ids.iter().all(was_not_run)
             }
-            _ => !self.has_failures || isolation.as_ref() != Some(note),
+            _ => !self.has_failures || isolation.as_ref() != Some(&note.text),
         };
         let notes = report.remarks().filter(is_useful);
-        let notes = notes.map(|note| (TextStyle::Plain, report.label_remark(&note)));
+        let notes = notes.map(|note| (TextStyle::Plain, note.labelled()));
         // Omit the sandbox warning if the session stopped at its first failure and the user is
         // grading the current directory. Users need no protection from their own code.
         let path = report.submission.path.as_deref().map(Path::new);

@@ -6,29 +6,15 @@ use crate::groups::shape;
 use crate::model::{Report, TestReport, Warning};
 use crate::units::plural;
 
-/// Returns the kind of the warning `message`. One mistake causes many warnings of the same kind,
-/// which differ in their servers, threads and numbers.
-///
-/// The kind is the title, such as `departure from Figure 2 (log matching)`, or else the last source
-/// location in the message. A message without both is its own kind, except for its numbers.
-fn kind(message: &str) -> String {
-    let title = message.split_once(": ").map(|(title, _)| title);
-    let title = title.filter(|title| title.ends_with(')') && !title.contains('.'));
-    let is_location = |word: &&str| {
-        word.split_once(':').is_some_and(|(file, line)| {
-            file.contains('.') && line.starts_with(|c: char| c.is_ascii_digit())
-        })
-    };
-    let mut words = message.split(' ').map(|word| word.trim_matches(['(', ')', ',', '.']));
-    match (title, words.rfind(is_location)) {
-        (None, Some(location)) => location.to_owned(),
-        (title, _) => shape(title.unwrap_or(message)),
-    }
+/// Returns whether two warnings report the same mistake. Warnings without a kind do so if their
+/// messages differ only in numbers.
+fn have_same_kind(first: &Warning, second: &Warning) -> bool {
+    first.kind == second.kind
+        && (first.kind.is_some() || shape(&first.message) == shape(&second.message))
 }
 
 /// The warnings of one kind.
 struct WarningGroup<'a> {
-    kind: String,
     /// The first warning of this kind.
     example: &'a Warning,
     /// The tests that produced this kind of warning, each with its number of such runs.
@@ -41,13 +27,10 @@ fn group_warnings(report: &Report) -> Vec<WarningGroup<'_>> {
     let mut groups: Vec<WarningGroup<'_>> = Vec::new();
     for test in report.tests() {
         for warning in &test.warnings {
-            let kind = kind(&warning.message);
-            let Some(group) = groups.iter_mut().find(|group| group.kind == kind) else {
-                groups.push(WarningGroup {
-                    kind,
-                    example: warning,
-                    tests: vec![(test, warning.runs)],
-                });
+            let Some(group) =
+                groups.iter_mut().find(|group| have_same_kind(group.example, warning))
+            else {
+                groups.push(WarningGroup { example: warning, tests: vec![(test, warning.runs)] });
                 continue;
             };
             match group.tests.last_mut().filter(|(last, _)| last.id == test.id) {
@@ -84,7 +67,7 @@ pub(super) fn print_warnings(page: &mut Page, report: &Report) {
     }
     page.blank_line();
     page.styled(TextStyle::Doubtful, "warnings:");
-    for WarningGroup { example: Warning { message, replay, .. }, tests, .. } in warnings {
+    for WarningGroup { example: Warning { message, replay, .. }, tests } in warnings {
         let (tests, runs): (Vec<&TestReport>, Vec<u64>) = tests.into_iter().unzip();
         let runs = plural(runs.iter().sum(), "run");
         page.wrapped(2, &format!("{message} (in {runs} of {})", format_test_names(&tests)));
@@ -106,29 +89,5 @@ fn format_test_names(tests: &[&TestReport]) -> String {
         ([], "") => first.id.clone(),
         ([], _) => format!("{}, for example{seed}", first.id),
         _ => format!("{} tests, for example {}{seed}", tests.len(), first.id),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn warnings_have_the_same_kind_if_they_have_the_same_title_location_or_words() {
-        let kinds = [
-            [
-                "departure (log matching): server 1 drops an entry",
-                "departure (log matching): other",
-            ],
-            ["departure (one vote): server 1 drops an entry", "departure (one vote): at a.rs:1"],
-            ["ticker waits at src/a.rs:7:9. Release it", "a thread sleeps (at src/a.rs:7:9)"],
-            ["ticker waits at src/a.rs:8:9", "ticker waits at src/a.rs:1:1 for src/a.rs:8:9"],
-            ["server 1 refused (term 3) 50 times", "server 0 refused (term 12) 50 times"],
-        ];
-        for [first, second] in kinds {
-            assert_eq!(kind(first), kind(second));
-        }
-        let distinct = std::collections::BTreeSet::from(kinds.map(|[first, _]| kind(first)));
-        assert_eq!(distinct.len(), kinds.len());
     }
 }

@@ -35,7 +35,7 @@ pub struct Events {
     /// The distinct event descriptions, which `text` refers to by index.
     pub texts: Vec<String>,
     /// For each log message from the submission, the index of its topic in `topics`. The value is
-    /// -1 for other events. Files from earlier releases contain neither `topic` nor `topics`.
+    /// -1 for other events.
     #[serde(default)]
     pub topic: Vec<i32>,
     /// The distinct topics of the submission's log messages. A topic is a `target` in the `tracing`
@@ -281,8 +281,7 @@ impl Events {
             self.fate.len(),
         ];
         let is_uneven = |length: usize| length != self.len();
-        let has_topics = !self.topic.is_empty();
-        if lengths.into_iter().any(is_uneven) || (has_topics && is_uneven(self.topic.len())) {
+        if lengths.into_iter().any(is_uneven) || is_uneven(self.topic.len()) {
             return Some("the arrays that store the events have different lengths".to_owned());
         }
         let invalid_index = self.text.iter().find(|text| **text as usize >= self.texts.len());

@@ -13,10 +13,8 @@ use flate2::write::GzEncoder;
 use serde::Deserialize;
 
 use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline};
-// Re-exported for compatibility, because versions before 0.3 have `ReadError` in this module.
-#[doc(hidden)]
-pub use crate::stored::ReadError;
-use crate::stored::StoredFile;
+use crate::old_reports;
+use crate::stored::{ReadError, StoredFile};
 
 /// Maximum decompressed size of a timeline file, in bytes. A timeline with the maximum number of
 /// events and the longest descriptions stays below this limit.
@@ -71,7 +69,9 @@ impl Timeline {
                 "the file has the schema {schema:?}, which is not a timeline schema"
             )));
         }
-        let timeline: Self = serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        let mut timeline: Self =
+            serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        old_reports::upgrade_timeline(&mut timeline);
         let problem = timeline
             .events
             .validation_error()

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use protocol::{Lead, LogFocus};
+use protocol::{Lead, LogFocus, Warning};
 
 use super::{Context, State};
 
@@ -18,7 +18,7 @@ pub struct Tally {
     /// Whether the test reports a number of commits.
     pub has_log: bool,
     /// Warnings for the report, without duplicates. A warning does not fail the run.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
     /// The current step of the test, followed by the round number if the test is in a loop.
     pub step: Option<String>,
     /// The lines that appear first in the details of a failure. `Context::set_context` sets them.
@@ -94,13 +94,14 @@ impl PropertyCheck {
 
 impl Context {
     /// Adds `warning` to the report without failing the run. Duplicate warnings are ignored.
+    /// `warning` can be any text, such as a `&str`.
     ///
     /// ```
     /// # labkit::doctest::run(|ctx| {
     /// ctx.warn("the leader sends more than 10 heartbeats a second");
     /// # Ok(()) });
     /// ```
-    pub fn warn(&self, warning: impl Into<String>) {
+    pub fn warn(&self, warning: impl Into<Warning>) {
         let warning = warning.into();
         self.with_state(|state| {
             if !state.tally.warnings.contains(&warning) {
@@ -241,6 +242,6 @@ mod tests {
         let ctx = empty_context();
         ctx.warn("slow");
         ctx.warn("slow");
-        assert_eq!(ctx.tally().warnings, ["slow"]);
+        assert_eq!(ctx.tally().warnings, ["slow".into()]);
     }
 }

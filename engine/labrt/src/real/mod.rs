@@ -10,6 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
+use protocol::Warning;
+
 use crate::sim::task::ThreadIdentity;
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::world::{Config, EndReason, Stats};
@@ -28,7 +30,7 @@ pub(crate) struct RealWorld {
 #[derive(Default)]
 struct State {
     ending: Option<EndReason>,
-    notes: Vec<String>,
+    notes: Vec<Warning>,
 }
 
 impl RealWorld {
@@ -44,7 +46,7 @@ impl RealWorld {
     }
 
     /// Adds a note to the statistics of the run, unless the same note exists already.
-    pub(crate) fn add_note(&self, note: String) {
+    pub(crate) fn add_note(&self, note: Warning) {
         let notes = &mut self.state.lock().unwrap_or_else(PoisonError::into_inner).notes;
         if !notes.contains(&note) {
             notes.push(note);
@@ -65,7 +67,7 @@ impl RealWorld {
     /// Blocks until the run has ended or has exceeded its time limit. Time that is lost to the
     /// machine's load does not count toward the limit. Returns the reason for the end, and the
     /// notes.
-    fn wait_for_end(&self) -> (EndReason, Vec<String>) {
+    fn wait_for_end(&self) -> (EndReason, Vec<Warning>) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         while state.ending.is_none() {
             let extended_limit =
@@ -108,8 +110,9 @@ pub(crate) fn run(config: &Config, main: Box<dyn FnOnce() + Send>) -> (EndReason
     }));
     let main_thread = ThreadIdentity { name: Some("main".into()), ..ThreadIdentity::default() };
     pool::spawn(Some(world), main_thread, main);
-    let (ending, notes) = world.wait_for_end();
-    let stats = Stats { time: world.elapsed(), notes, ..Stats::default() };
+    let (ending, warnings) = world.wait_for_end();
+    let notes = warnings.iter().map(Warning::to_string).collect();
+    let stats = Stats { time: world.elapsed(), notes, warnings, ..Stats::default() };
     (ending, stats)
 }
 

@@ -142,10 +142,11 @@ pub(crate) fn spawn(world: Option<&'static RealWorld>, mut identity: ThreadIdent
         "cannot start a thread, because the operating system refused to create any threads"
     );
     if let Some(world) = world {
-        world.add_note(format!(
+        let note = format!(
             "the run reached the limit of {threads} live threads. New threads had to wait until an \
              older thread exited"
-        ));
+        );
+        world.add_note(note.into());
     }
 }
 

@@ -9,6 +9,8 @@
 
 use std::panic::Location;
 
+use protocol::Warning;
+
 use super::Sim;
 use super::findings::{busy_wait_failure, describe_closed_channel};
 use super::state::SimCore;
@@ -80,11 +82,11 @@ impl SimCore {
             let location_text = source_paths::format_call_site(closed_at.unwrap_or(earliest))
                 .unwrap_or_else(|| "std::thread::yield_now".to_owned());
             let thread = task.name.as_deref().unwrap_or_default().to_owned();
+            if let Some(closed_at) = closed_at {
+                self.add_note(Warning::at(&location_text, describe_closed_channel(closed_at)));
+            }
             if !self.busy_threads.iter().any(|reported| reported.thread == thread) {
                 self.busy_threads.push(Busy { thread, at: location_text });
-            }
-            if let Some(closed_at) = closed_at {
-                self.add_note(describe_closed_channel(closed_at));
             }
         } else if task.busy_steps > MAX_BUSY_STEPS {
             let label = task.label();

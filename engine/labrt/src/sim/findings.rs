@@ -3,6 +3,7 @@
 use std::panic::Location;
 use std::time::Duration;
 
+use protocol::Warning;
 use protocol::hint::{Explanation, Part};
 
 use super::SimCore;
@@ -13,7 +14,7 @@ use super::task::{Slot, Status, Task, WaitFor};
 use crate::group::Group;
 use crate::os::{Frames, source_paths};
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::waits::{Thread, explained, has_culprit, told};
+use crate::waits::{Thread, describe_waits, explained, has_culprit};
 use crate::world::EndReason;
 
 /// Explains why a thread that already holds a read lock can block when it takes the same read lock
@@ -170,11 +171,12 @@ impl SimCore {
         let task = self.tasks.get(slot);
         let is_long = self.now - task.wait_start >= LONG_WAIT_NS && !task.is_crashed;
         if let Some(taken_at) = taken_at.filter(|_| is_long) {
-            self.add_note(format!(
+            let message = format!(
                 "a thread held the lock that it took at {taken_at}, while another thread waited at \
                  least {} s for this lock. Release the lock before the thread sleeps or blocks",
                 LONG_WAIT_NS / 1_000_000_000
-            ));
+            );
+            self.add_note(Warning::at(taken_at.to_string(), message));
         }
     }
 
@@ -205,8 +207,8 @@ impl SimCore {
             let lock = thread.wait.as_ref().and_then(|wait| wait.lock);
             !thread.holds.is_empty() || lock.is_some_and(|lock| contended_locks.contains(&lock))
         });
-        for line in told(&[threads], Duration::from_nanos(self.now)) {
-            self.add_note(line);
+        for note in describe_waits(&[threads], Duration::from_nanos(self.now)) {
+            self.add_note(note);
         }
     }
 }

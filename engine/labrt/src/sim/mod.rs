@@ -52,6 +52,7 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use protocol::Warning;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
@@ -289,7 +290,7 @@ impl Sim {
     }
 
     /// Adds a note to the statistics of the run.
-    pub(crate) fn add_note(&self, note: String) {
+    pub(crate) fn add_note(&self, note: Warning) {
         self.core.borrow_mut().add_note(note);
     }
 

@@ -38,4 +38,4 @@ pub use thread::{Held, Thread, Wait};
 pub use turn::{Answer, CallError, Event, MAKING, Output, Report, Start, Turn};
 
 /// Version of the protocol between the judge and a node. Both must use the same version.
-pub const VERSION: u32 = 9;
+pub const VERSION: u32 = 10;

@@ -189,7 +189,7 @@ pub enum Output {
     /// object.
     Threads(Vec<Thread>),
     /// An informational note for the user. A note does not fail the run.
-    Note(String),
+    Note(crate::Warning),
     /// The node has detected a fatal problem, such as a panic or a deadlock. This is its last
     /// output.
     Verdict {

@@ -75,7 +75,7 @@ pub(crate) fn check_protocol(args: &CheckArgs, base: &BaseConfig) -> Result<u8> 
             return Ok(TESTS_FAILED);
         }
         for warning in result.record.iter().flat_map(|record| &record.warnings) {
-            terminal::warn(warning);
+            terminal::warn(&warning.message);
         }
         events += transcript.lines().filter(|line| is_event(line)).count() as u64;
     }

@@ -42,7 +42,7 @@ fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -
         let needs = build::Needs { suites: &go::exploration_suite_ids, ..needs };
         let harness = build::harness_for(&plan.source, needs, base, interrupt)?;
         for note in &go::scenario_player(&harness, None)?.notes {
-            terminal::tell(&format!("note: {note}\n"));
+            terminal::tell(&format!("note: {}\n", note.text));
         }
         return Ok(harness);
     }

@@ -50,7 +50,8 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
                 build::minimal_harness(source, needs, &selection, base, interrupt, |catalogue| {
                     selection.is_covered_by(catalogue) && check(catalogue).is_ok()
                 })?;
-            for note in &harness.notes {
+            let notes = harness.notes.iter().filter(|note| !note.is_in_build_error);
+            for note in notes.map(|note| &note.text).chain(&harness.ungraded_test_notes) {
                 terminal::tell(&format!("note: {}\n", harmless::line(note)));
             }
             harness.catalogue

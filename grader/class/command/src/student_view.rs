@@ -14,9 +14,7 @@ pub(super) fn for_student(full_report: &Report, is_hidden: impl Fn(&str) -> bool
     let mut report = visible::elsewhere(visible::without(full_report, is_hidden));
     // Remove the notes with the subject `Runs`, because they only report that logs or timelines
     // could not be written.
-    for note in report.subjects.extract_if(.., |note| note.subject == Subject::Runs) {
-        report.notes.retain(|text| *text != note.text);
-    }
+    report.notes.retain(|note| note.subject != Subject::Runs);
     // Tell the student which flag reproduces these runs. A student's local runs use a single
     // process by default, and there the same seed produces different runs.
     let isolation = report.sandbox.take().and_then(|sandbox| sandbox.isolation);

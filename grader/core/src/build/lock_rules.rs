@@ -162,7 +162,10 @@ pub fn warning<'a>(
         let lab = LAB_RULES.iter().find(|lab| contract.split('-').next() == Some(lab.contract))?;
         locks.foreign.get(lab.contract).filter(|_| !lab.is_graded)
     })?;
-    Some(format!("{}: {lock}", reports::remarks::UNSEEN_LOCK))
+    Some(format!(
+        "the tests cannot search for race conditions around this lock, because the simulator \
+         cannot see the lock: {lock}"
+    ))
 }
 
 #[cfg(test)]

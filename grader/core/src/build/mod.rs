@@ -443,10 +443,10 @@ impl RustBuilder<'_> {
             Program { sources: readable_folders, command: Some(command), judge, ..program };
         let mut harness = Harness {
             notes: servers::isolation_warning(self.sandbox)
+                .map(|text| Note::new(&text, Subject::Session))
                 .into_iter()
-                .chain(notes.clone())
+                .chain(notes.iter().map(|text| Note::new(text, Subject::Files)))
                 .collect(),
-            subjects: notes.iter().map(|note| Note::new(note, Subject::Files)).collect(),
             toolkit_time: self.artifacts.build_time(),
             ..Harness::new(
                 program,

@@ -56,10 +56,7 @@ pub(super) fn for_each_run(
     let observe = |run: u64, spec: &RunSpec, result: &RunResult| {
         let has_warning = || {
             result.record.as_ref().is_some_and(|record| {
-                record
-                    .warnings
-                    .iter()
-                    .any(|warning| !scenario::stall::is_unreached_place_warning(warning))
+                record.warnings.iter().any(|warning| !warning.is_about_scenario())
             })
         };
         let is_found = is_violation(result) || (search.stop_on_warning && has_warning());

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use protocol::{Failure, FailureKind, Record, cut};
-use reports::distinct::{DISTINCT_CAP, Distinct};
+use protocol::{Failure, FailureKind, Record, Warning};
+use reports::distinct::{DISTINCT_CAP, Distinct, Message};
 use reports::groups::{Key, shape};
 use reports::properties::Properties;
 use runner::RunResult;
@@ -29,11 +29,11 @@ pub struct Findings {
     /// Results of the property checks, from all runs whose outcome is not undetermined.
     pub properties: Properties,
     /// The distinct warnings of all runs.
-    pub warnings: Distinct,
+    pub warnings: Distinct<Warning>,
     /// An example run and its message for each kind of warning, keyed by the message without its
     /// numbers. The example is the run with the fewest events, and then the smallest seed. This
     /// keeps its replay command short and independent of sharding.
-    pub warning_examples: BTreeMap<String, (RunSpec, String)>,
+    pub warning_examples: BTreeMap<String, (RunSpec, Warning)>,
     /// The number of the earliest run that produced a warning, and the first warning of that run.
     pub first_warning: Option<(u64, String)>,
     /// The distinct violations. Failures with the same `Key` count as one violation. Each entry has
@@ -118,9 +118,9 @@ impl Findings {
         if let Some(record) = &result.record {
             self.virtual_s += record.virtual_s;
             self.commits += record.commits;
-            self.warnings.add(run, record.warnings.iter().map(String::as_str));
+            self.warnings.add(run, &record.warnings);
             record.warnings.iter().for_each(|warning| self.update_warning_example(warning, &spec));
-            let first_warning = record.warnings.first().map(|warning| (run, warning.clone()));
+            let first_warning = record.warnings.first().map(|warning| (run, warning.to_string()));
             self.first_warning = self.first_warning.take().into_iter().chain(first_warning).min();
         }
         let failure = result.failure().cloned();
@@ -143,15 +143,17 @@ impl Findings {
         }
     }
 
-    fn update_warning_example(&mut self, warning: &str, spec: &RunSpec) {
-        let (shape, has_room) = (shape(&cut(warning)), self.warning_examples.len() < DISTINCT_CAP);
+    fn update_warning_example(&mut self, warning: &Warning, spec: &RunSpec) {
+        let warning = warning.truncated();
+        let (shape, has_room) =
+            (shape(&warning.message), self.warning_examples.len() < DISTINCT_CAP);
         let rank = |run: &RunSpec| (run.scenario.events.len(), run.seed);
         if self
             .warning_examples
             .get(&shape)
             .map_or(has_room, |(example, _)| rank(spec) < rank(example))
         {
-            self.warning_examples.insert(shape, (spec.clone(), cut(warning)));
+            self.warning_examples.insert(shape, (spec.clone(), warning));
         }
     }
 

@@ -49,10 +49,10 @@ pub fn build_report(
     let (violations, lab) = (findings.take_violations(), search.lab);
     let suites = &lab.starter.suites;
     let suite = suites.iter().find(|suite| *suite == lab.name).or(suites.first());
-    let warning = |(message, runs): (String, u64)| {
-        let example = findings.warning_examples.get(&shape(&message));
+    let warning = |(warning, runs): (protocol::Warning, u64)| {
+        let example = findings.warning_examples.get(&shape(&warning.message));
         let replay = example.map(|(spec, _)| format_replay_command(origin, spec, Mark::default()));
-        Warning { message: example.map_or(message, |(_, text)| text.clone()), runs, replay }
+        Warning::new(example.map_or(warning, |(_, example)| example.clone()), runs, replay)
     };
     let report = Exploration {
         schema: SCHEMA.to_owned(),

@@ -7,7 +7,6 @@ use protocol::{Clock, Failure, FailureKind, Isolation, Policy, Request};
 use runner::shares::{Holder, Load};
 use runner::{Allowance, CancelToken, Program, RunResult};
 use scenario::Scenario;
-use scenario::stall::is_unreached_place_warning;
 
 use super::plan::SearchConfig;
 use crate::build::{Harness, go};
@@ -171,7 +170,7 @@ impl<'a> ExploreWorkers<'a> {
             |message| {
                 if let Message::Finished((number, spec), mut run) = message {
                     if let Some(record) = &mut run.result.record {
-                        record.warnings.retain(|warning| !is_unreached_place_warning(warning));
+                        record.warnings.retain(|warning| !warning.is_about_scenario());
                     }
                     self.usual_time().record(&run);
                     on_end(number, spec, run.result);

@@ -46,9 +46,8 @@ impl OtherShards {
             if !plan.has_seed {
                 (plan.search.seed, plan.has_seed) = (report.seed.0, true);
             }
-            // Earlier releases injected fewer optional faults by default, and the first releases
-            // recorded no `--faults` value. Inject only the report's faults, so that the remaining
-            // shards match.
+            // Without `--faults`, inject only the optional faults that the report lists, so that
+            // the remaining shards match the report.
             if let Some(part) = report.part.as_ref().filter(|_| !plan.has_faults) {
                 let recorded = part.terms.get(FAULTS_KEY).map_or("", String::as_str);
                 let is_recorded = |name: String| recorded.split(',').any(|other| other == name);
@@ -123,8 +122,8 @@ pub fn merge_reports(mut parts: Vec<Exploration>) -> Exploration {
     for (number, report) in (0..).zip(&parts) {
         properties.join(number, &report.properties);
         mixes.extend(report.part.iter().flat_map(|part| &part.mixes));
-        for warning in &report.warnings {
-            warnings.add_runs(number, &warning.message, warning.runs);
+        for Warning { message, kind, runs, .. } in report.warnings.iter().cloned() {
+            warnings.add_runs(number, &protocol::Warning { message, kind }, runs);
         }
         for violation in &report.violations {
             merge_violation(&mut violations, violation.clone());
@@ -132,13 +131,14 @@ pub fn merge_reports(mut parts: Vec<Exploration>) -> Exploration {
     }
     let mut violations: Vec<Violation> = violations.into_values().collect();
     violations.sort_by_key(|violation| violation.run);
-    let warning = |(message, runs): (String, u64)| {
+    let warning = |(first, runs): (protocol::Warning, u64)| {
         let all_warnings = parts.iter().flat_map(|report| &report.warnings);
-        let similar = all_warnings.filter(|warning| shape(&warning.message) == shape(&message));
+        let similar =
+            all_warnings.filter(|warning| shape(&warning.message) == shape(&first.message));
         let with_replay = similar.filter(|warning| warning.replay.is_some());
         match with_replay.min_by_key(|warning| replay_sort_key(warning.replay.as_ref()?)) {
             Some(example) => Warning { runs, ..example.clone() },
-            None => Warning { replay: None, message, runs },
+            None => Warning::new(first, runs, None),
         }
     };
     let warnings = warnings.listed().into_iter().map(warning).collect();

@@ -110,6 +110,5 @@ pub fn without_runs(path: &Path) -> reports::Session {
         logs: None,
         sandbox: None,
         notes: Vec::new(),
-        subjects: Vec::new(),
     }
 }

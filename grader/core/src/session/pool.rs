@@ -219,9 +219,8 @@ fn run_with_retries(
 fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunResult {
     if let (Some(record), Some(failure)) = (&mut rerun.record, first_attempt.failure()) {
         let (reason, clock) = (&failure.message, rerun.clock.name());
-        record
-            .warnings
-            .push(format!("{reason}. The run was therefore repeated on the {clock} clock"));
+        let warning = format!("{reason}. The run was therefore repeated on the {clock} clock");
+        record.warnings.push(warning.into());
         record.is_replacement =
             first_attempt.record.as_ref().is_none_or(|first| !first.is_unsupported);
     }

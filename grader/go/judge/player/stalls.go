@@ -105,7 +105,7 @@ func (c *cluster) endStalls() {
 		requested := due.requestedPlace()
 		isRequested := func(place string) bool { return isSamePlace(place, requested) }
 		if requested != "" && !slices.ContainsFunc(s.reached, isRequested) {
-			c.tell("warning", "no goroutine stalled at %s, because this is not one of the "+
+			c.tell("unreached-stall", "no goroutine stalled at %s, because this is not one of the "+
 				"lines at which goroutines could stall in this run: %s", requested,
 				strings.ReplaceAll(strings.Join(s.reached, ", "), s.folder, ""))
 		}

@@ -52,7 +52,8 @@ pub(crate) fn remove_complaints(review: &mut Review) {
     review.stalls = Stalls::default();
     let properties = review.findings.watched.iter_mut();
     for reason in properties.filter_map(|watched| watched.not_observed.as_mut()) {
-        "all fields of the servers' requests and replies are zero".clone_into(reason);
+        let text = "all fields of the servers' requests and replies are zero";
+        *reason = protocol::NotObserved::Other(text.to_owned());
     }
 }
 

@@ -9,8 +9,8 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use raft_checkers::{
-    APPEND_ENTRIES, Encoded, Fields, INSTALL_SNAPSHOT, Part, PendingRequest, Position, Reading,
-    Reply, Request, ServerId, Term, Unread, opaque,
+    APPEND_ENTRIES, Encoded, FieldError, Fields, INSTALL_SNAPSHOT, Part, PendingRequest, Position,
+    Reading, Reply, Request, ServerId, Term, Unread, opaque,
 };
 
 use crate::inference::infer_from_names;
@@ -113,10 +113,7 @@ impl Dialect {
         if has_plausible_numbers(&request) {
             return (request, unread);
         }
-        let reason = "refers to a term or an entry that cannot exist, such as an entry of term 0. \
-                      Either the value is wrong, or the code numbers terms or entries in an \
-                      unusual way";
-        (Request::Other(request.method()), Unread::Unreadable(reason.to_owned()))
+        (Request::Other(request.method()), Unread::Unreadable(FieldError::ImpossibleNumbers))
     }
 
     /// Like [`parse_request`](Self::parse_request), but does not check that the terms and indices

@@ -286,7 +286,7 @@ impl Group {
     }
 
     /// Returns and clears the warnings about deviations from Figure 2 of the Raft paper.
-    pub(crate) fn take_warnings(&mut self) -> Vec<String> {
+    pub(crate) fn take_warnings(&mut self) -> Vec<protocol::Warning> {
         self.checkers.take_warnings()
     }
 

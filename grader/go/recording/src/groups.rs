@@ -8,7 +8,7 @@ use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 
 use protocol::cluster::Incarnation;
-use protocol::{Failure, Watched};
+use protocol::{Failure, NotObserved, Watched};
 use raft_checkers::{Property, Situations};
 
 use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
@@ -187,11 +187,11 @@ impl Groups {
             let incomplete =
                 (!is_complete).then(|| "the recording of the run is incomplete".to_owned());
             let over_budget = self.is_truncated.then(|| BUDGET_EXCEEDED.to_owned());
-            total.not_observed =
-                total.not_observed.take().or(cluster_result.hidden).or(incomplete).or(over_budget);
+            let reason = cluster_result.hidden.or(incomplete).or(over_budget);
+            total.not_observed = total.not_observed.take().or(reason.map(NotObserved::Other));
         }
         for unchecked in watched.iter_mut().filter(|_| self.violation.is_some()) {
-            unchecked.not_observed.get_or_insert_with(|| raft_trace::AFTER_A_VIOLATION.into());
+            unchecked.not_observed.get_or_insert(NotObserved::AfterViolation);
         }
         let violated =
             self.violation.as_ref().and_then(Failure::violated).and_then(Property::named);

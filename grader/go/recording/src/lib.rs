@@ -96,7 +96,7 @@ use operations::WholeValues;
 use participants::Participants;
 #[doc(hidden)]
 pub use played::Played;
-use protocol::{Failure, LogFocus, Watched};
+use protocol::{Failure, LogFocus, NotObserved, Warning, Watched};
 pub use record::{Class, Hook};
 use record::{OwnedRecord, Record, RecordKind, RecordReader};
 use sample::Sample;
@@ -123,7 +123,7 @@ pub struct Review {
     pub findings: Findings,
     /// Warnings about deviations from Figure 2 of the Raft paper that are not unsafe by themselves.
     /// They come from the first cluster that has any warnings.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
     /// Whether the run has objects with Raft RPC handlers, but no cluster could be formed from
     /// these objects. The checkers then had nothing to check.
     pub has_only_strangers: bool,
@@ -171,7 +171,7 @@ impl Findings {
     pub fn unobserved(reason: &str) -> Self {
         let to_unobserved = |watched: raft_checkers::Watched| Watched {
             property: watched.property.name().into(),
-            not_observed: Some(reason.to_owned()),
+            not_observed: Some(NotObserved::Other(reason.to_owned())),
             ..Watched::default()
         };
         let properties = raft_checkers::Checkers::new(0, true, true).watched();
@@ -329,7 +329,8 @@ pub fn review_with(
         activity::remove_complaints(&mut review);
     }
     let violation = review.findings.violation.iter_mut().map(|violation| &mut violation.message);
-    for text in violation.chain(&mut review.warnings).filter(|_| dialect.is_first_term_zero) {
+    let warnings = review.warnings.iter_mut().map(|warning| &mut warning.message);
+    for text in violation.chain(warnings).filter(|_| dialect.is_first_term_zero) {
         text.extend(["; ", first_term::TERM_SHIFT_NOTE]);
     }
     if let Some(explanation) = explanation {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::Lead;
+use protocol::{Lead, Warning, WarningKind};
 
 use crate::record::Record;
 
@@ -23,8 +23,8 @@ pub struct Played {
     /// The scenario player's error message, if the servers made no progress at the end of the
     /// scenario.
     pub stuck: Option<String>,
-    /// The scenario player's warnings about mistakes in the scenario.
-    pub warnings: Vec<String>,
+    /// The scenario player's warnings about places at which no goroutine could stall.
+    pub warnings: Vec<Warning>,
     /// The time of the violation in seconds since the start of the run, if there was a violation.
     pub violated_s: Option<f64>,
     /// Coverage IDs of the states that the cluster reached. An exploration uses these IDs to search
@@ -49,8 +49,8 @@ impl Played {
             "stuck" => self.stuck = Some(protocol::cut(text)),
             _ if self.violated_s.is_some() || self.history.len() >= MAX_HISTORY_LINES => {}
             "step" => self.step = Some(protocol::cut(text)),
-            "warning" if self.warnings.len() < MAX_WARNINGS => {
-                self.warnings.push(protocol::cut(text));
+            "unreached-stall" if self.warnings.len() < MAX_WARNINGS => {
+                self.warnings.push(Warning::new(WarningKind::UnreachedStall, protocol::cut(text)));
             }
             "begins" => self.history.push(time() + &protocol::cut(text)),
             // Replace the line for the start of the event with a line at its end time. An event

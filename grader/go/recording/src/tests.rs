@@ -86,7 +86,8 @@ impl RecordingBuilder {
     }
 
     fn warnings(&self) -> String {
-        crate::review(&mut &*self.bytes, None).expect("nothing is written").warnings.concat()
+        let review = crate::review(&mut &*self.bytes, None).expect("nothing is written");
+        review.warnings.into_iter().map(|warning| warning.message).collect()
     }
 
     fn violation_message(&self) -> Option<String> {
@@ -191,12 +192,9 @@ fn property_is_reported_as_unchecked_if_rpc_fields_are_unrecognized() {
     assert_eq!(violation, None);
     let votes =
         watched.iter().find(|watched| watched.property == "one vote a term").expect("watched");
-    assert!(
-        votes
-            .not_observed
-            .as_ref()
-            .is_some_and(|reason| reason.contains("no field that could be identified as"))
-    );
+    assert!(votes.not_observed.as_ref().is_some_and(|reason| {
+        reason.stored_name().contains("no field that could be identified as")
+    }));
     assert!(!votes.avoidable, "it must not cost points");
 }
 
@@ -213,7 +211,10 @@ fn checker_stops_when_too_many_rpcs_never_return() {
         }
         let Findings { violation, watched } = tape.findings();
         assert_eq!(violation, None);
-        let reason = watched[0].not_observed.as_ref().and_then(|reason| reason.split(" (").next());
+        let reason = watched[0]
+            .not_observed
+            .as_ref()
+            .and_then(|reason| reason.stored_name().split(" (").next());
         assert_eq!(reason, (!returns).then_some(crate::budget::BUDGET_EXCEEDED));
     }
 }

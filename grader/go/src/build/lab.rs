@@ -121,9 +121,9 @@ pub(super) struct Lab {
     pub(super) has_replaced_source: bool,
     /// Whether the lab is built with the course's tests instead of the submission's tests.
     pub(super) has_course: bool,
-    /// Notes for the report about files that were replaced or skipped.
+    /// Notes for the report about the lab, for example about files that were skipped.
     pub(super) notes: Vec<String>,
-    /// The subset of `notes` that lists submitted files which are not used.
+    /// Notes for the report that list the submitted files which were replaced or ignored.
     pub(super) unused_file_notes: Vec<String>,
 }
 

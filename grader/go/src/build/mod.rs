@@ -203,9 +203,8 @@ impl<'a> GoBuilder<'a> {
         }
         let lab = Lab::read(package).map_err(|error| unreadable_error(&package.folder, &error))?;
         let catalogue = self.catalogue(&lab)?;
-        let mut harness = self.build_lab_harness(lab, package, catalogue)?;
-        harness.notes.extend(package.ungraded_test_notes());
-        Ok(harness)
+        let harness = self.build_lab_harness(lab, package, catalogue)?;
+        Ok(Harness { ungraded_test_notes: package.ungraded_test_notes(), ..harness })
     }
 
     /// Starts a progress line that says "building `name`", followed by `purpose`. The line is
@@ -320,18 +319,15 @@ impl<'a> GoBuilder<'a> {
         )?;
         let version_note =
             runtime::untested_version_note(&self.toolchain, self.patched_runtime.is_some());
-        let notes = cgo.note().into_iter().chain(lab.notes).chain(network.note).chain(version_note);
-        let notes =
-            notes.chain(self.detects_races.then(|| RACE_DETECTOR_NOTE.to_owned())).collect();
+        let race_note = self.detects_races.then(|| RACE_DETECTOR_NOTE.to_owned());
+        let session_note = |text: String| Note::new(&text, Subject::Session);
+        let mut notes = Vec::from_iter(cgo.note().map(session_note));
+        notes.extend(lab.unused_file_notes.iter().map(|text| Note::new(text, Subject::Files)));
+        let other_notes = lab.notes.into_iter().chain(network.note).chain(version_note);
+        notes.extend(other_notes.chain(race_note).map(session_note));
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed_files, Some(stage));
-        let subjects =
-            lab.unused_file_notes.iter().map(|note| Note::new(note, Subject::Files)).collect();
-        Ok(Harness {
-            notes,
-            subjects,
-            ..Harness::new(program, files, &self.base.sandbox, catalogue)
-        })
+        Ok(Harness { notes, ..Harness::new(program, files, &self.base.sandbox, catalogue) })
     }
 
     /// Returns the time, in seconds, that it takes to recompile `package` after a source change.
@@ -422,7 +418,9 @@ impl<'a> GoBuilder<'a> {
         let lines = errors::normalize(&outcome.errors, lab.has_course);
         let diagnosis =
             errors::parse(&hidden_tests::redact(lines, lab, catalogue, &self.hidden_tests));
-        let stop = build_error(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
+        let stop = build_error(folder, CompileError::Errors(diagnosis))
+            .with_notes(&lab.unused_file_notes)
+            .with_notes(&lab.notes);
         let stop = stop.with_notes(newer_go_note.as_slice());
         Err(Stop { on_files: lab.unused_file_notes.clone().into(), ..stop })
     }

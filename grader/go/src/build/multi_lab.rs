@@ -42,10 +42,9 @@ impl GoBuilder<'_> {
         let catalogue = merge_catalogues(&parts, &base_name(&submission.folder).to_string_lossy());
         if catalogue.suites.is_empty() {
             let message = format!("there are no tests in `{}`", submission.folder.display());
-            return Err(super::no_tests_error(
-                submission,
-                [vec![message], notes].concat().join(". Note: "),
-            ));
+            let notes = notes.into_iter().map(|note| note.text).collect();
+            let message = [vec![message], notes].concat().join(". Note: ");
+            return Err(super::no_tests_error(submission, message));
         }
         let start = Instant::now();
         let judge = self.ensure_judge(&mut self.start_activity(&catalogue.submission, ""))?;
@@ -74,7 +73,6 @@ impl GoBuilder<'_> {
             let new_notes: Vec<_> =
                 lab_harness.notes.iter().filter(|note| !notes.contains(note)).cloned().collect();
             notes.extend(new_notes);
-            harness.subjects.extend(lab_harness.subjects.iter().cloned());
             harness.program.network |= lab_harness.program.network;
             harness.parts.push(Harness { catalogue, ..lab_harness });
         }
@@ -86,8 +84,8 @@ impl GoBuilder<'_> {
         if !has_built && !build_errors.is_empty() {
             self.trial()?;
         }
-        notes.extend(submission.ungraded_test_notes());
-        Ok(Harness { catalogue, notes, unbuilt: build_errors, ..harness })
+        let ungraded_test_notes = submission.ungraded_test_notes();
+        Ok(Harness { catalogue, notes, ungraded_test_notes, unbuilt: build_errors, ..harness })
     }
 
     /// Returns the catalogue of each lab of the course. If there is no course, returns the
@@ -96,7 +94,7 @@ impl GoBuilder<'_> {
     fn graded_lab_catalogues(
         &self,
         submission: &GoPackage,
-        notes: &mut Vec<String>,
+        notes: &mut Vec<Note>,
     ) -> Result<Vec<LabCatalogue>> {
         let parts = if let Some(course) = &submission.course {
             self.course_lab_catalogues(course)?
@@ -112,10 +110,11 @@ impl GoBuilder<'_> {
         for LabCatalogue { folder, .. } in
             parts.iter().filter(|part| part.catalogue.suites.is_empty())
         {
-            notes.push(format!(
+            let text = format!(
                 "the lab `{}` is not graded, because its files contain no tests",
                 folder.display()
-            ));
+            );
+            notes.push(Note::new(&text, Subject::Session));
         }
         Ok(parts)
     }
@@ -129,9 +128,10 @@ impl GoBuilder<'_> {
     /// Returns the harness for the lab in `folder`, whose build failed with `stop`.
     fn unbuilt_lab_harness(&self, folder: &Path, stop: &Stop, judge: &Path) -> Result<Harness> {
         let failure = build_failure(folder, stop);
-        let notes = [&failure.message].into_iter().chain(&stop.on_files);
-        let subjects = notes.map(|note| Note::new(note, Subject::Files)).collect();
-        Ok(Harness { subjects, ..self.failing_harness(&failure, judge)? })
+        let to_note =
+            |text: &String| Note { is_in_build_error: true, ..Note::new(text, Subject::Files) };
+        let notes = [&failure.message].into_iter().chain(&stop.on_files).map(to_note).collect();
+        Ok(Harness { notes, ..self.failing_harness(&failure, judge)? })
     }
 
     /// Builds one lab of a course. A build error without a source location may be the machine's

@@ -8,6 +8,7 @@
 use std::path::Path;
 
 use protocol::{Catalogue, Failure, FailureKind};
+use reports::remarks::{Note, Subject};
 
 use super::hooks::{is_rpc_call, is_storage_write, value_expression};
 use super::lab::{Lab, SourceFile, base_name};
@@ -99,7 +100,8 @@ impl GoBuilder<'_> {
     ) -> Result<Harness> {
         let kinds = [RAFT].into_iter().chain(interface.has_snapshots.then_some(SNAPSHOTS));
         let explorers = Some(kinds.map(str::to_owned).collect());
-        let notes = interface.snapshot_note.map(str::to_owned).into_iter().collect();
+        let notes =
+            Vec::from_iter(interface.snapshot_note.map(|text| Note::new(text, Subject::Session)));
         let lab = Lab { scenario_interface: Some(interface), ..lab };
         let harness =
             self.build_lab_harness(lab, package, Catalogue { explorers, ..tests.clone() })?;

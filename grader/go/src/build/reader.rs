@@ -116,7 +116,7 @@ impl Lab {
 
     fn from_reader(reader: LabReader<'_>, data: DataFiles, starts_programs: bool) -> Self {
         let package = reader.package;
-        let mut notes = reader.notes();
+        let mut notes = Vec::from_iter(reader.excluded_tests_note());
         let unused_file_notes = reader.unused_file_notes();
         let left_out = [&*data.left_out, &reader.skipped_embeds].concat();
         notes.extend(file_list_note(
@@ -324,28 +324,28 @@ impl<'a> LabReader<'a> {
     fn unused_file_notes(&self) -> Vec<String> {
         let replaced_note = file_list_note(
             &Vec::from_iter(self.replaced_files.clone()),
-            reports::remarks::REPLACED,
+            "changes to these files were ignored, because the grader uses the course's versions",
         );
-        let ignored_note =
-            file_list_note(&Vec::from_iter(self.ignored_files.clone()), reports::remarks::LEFT_OUT);
+        let ignored_note = file_list_note(
+            &Vec::from_iter(self.ignored_files.clone()),
+            "these submitted files were ignored, because they are not among the course's files",
+        );
         replaced_note.into_iter().chain(ignored_note).collect()
     }
 
-    /// Returns the notes for the report. They list the unused submitted files, and the test files
-    /// that Go's build constraints exclude.
-    fn notes(&self) -> Vec<String> {
+    /// Returns a note that lists the test files that Go's build constraints exclude.
+    fn excluded_tests_note(&self) -> Option<String> {
         let is_excluded =
             |(path, file): &(&PathBuf, &SourceFile)| is_test(path) && !is_built(path, &file.text);
         let excluded = self.files.iter().filter(is_excluded);
         let excluded: Vec<_> = excluded
             .map(|(path, _)| self.tested_folder.join(base_name(path)).display().to_string())
             .collect();
-        let excluded = file_list_note(
+        file_list_note(
             &excluded,
             "these test files are skipped because of their build constraints, as they are by `go \
              test`",
-        );
-        self.unused_file_notes().into_iter().chain(excluded).collect()
+        )
     }
 }
 

@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
-use grader_base::harness::UNGRADED_TESTS;
-
 use super::script::{self, lowercase_words};
 use super::{has_tests, is_skipped_by_go, sorted_entries};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -134,7 +132,7 @@ impl TestSurvey {
                 let more = names.split_off(MAX_LISTED_PATHS).len();
                 names.push(format!("and {more} more"));
             }
-            format!("{UNGRADED_TESTS}: {reason}. Skipped: {}", names.join(", "))
+            format!("some tests are not graded: {reason}. Skipped: {}", names.join(", "))
         };
         self.skipped.into_iter().map(remark).collect()
     }

@@ -67,7 +67,7 @@ fn assert_verdict(test: &str, clock: Clock, expected: ExpectedVerdict) {
 fn result_of_a_passed_run_includes_statistics() {
     let record = run(&request("tiny/passes")).record.unwrap();
     assert_eq!((record.servers, record.commits), (3, 12));
-    assert_eq!(record.warnings, ["only just"]);
+    assert_eq!(record.warnings, ["only just".into()]);
     assert!(record.virtual_s >= 0.001, "{record:?}");
     assert!(record.wall_s > 0.0 && record.cpu_s > 0.0, "{record:?}");
     assert!(record.steps > 0, "{record:?}");
@@ -98,7 +98,7 @@ fn long_panic_messages_and_warnings_are_truncated() {
     assert!(cut_count + 2_000 >= 3_000_000, "{message}");
 
     let record = run(&request("tiny/warns-at-length")).record.unwrap();
-    assert!(record.warnings.last().unwrap().ends_with(" lines omitted]"));
+    assert!(record.warnings.last().unwrap().message.ends_with(" lines omitted]"));
 }
 
 fn run_request_can_override_the_rpc_limit() {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use protocol::Lead;
+use protocol::{Lead, Warning, WarningKind};
 use raft_trace::Property;
 
 use crate::{Checkers, ServerId, Violation};
@@ -17,7 +17,7 @@ pub(crate) struct Departures {
     /// The message of the latest departure from Figure 2, for each property and server.
     latest_messages: BTreeMap<(Property, ServerId), String>,
     /// The warnings that `take_warnings` has not returned yet.
-    pub(crate) warnings: Vec<String>,
+    pub(crate) warnings: Vec<Warning>,
 }
 
 impl Departures {
@@ -41,7 +41,7 @@ impl Checkers {
     /// Returns the new warnings since the last call. Each warning describes behaviour that is not
     /// unsafe by itself. A cluster gets at most one warning for each property, and one about
     /// refused requests.
-    pub fn take_warnings(&mut self) -> Vec<String> {
+    pub fn take_warnings(&mut self) -> Vec<Warning> {
         std::mem::take(&mut self.departures.warnings)
     }
 
@@ -67,7 +67,8 @@ impl Checkers {
         let Departures { latest_messages, warnings } = &mut self.departures;
         let message = property.with_source(&message);
         if latest_messages.keys().all(|(recorded_property, _)| *recorded_property != property) {
-            warnings.push(format!("departure from Figure 2 ({property}): {message}"));
+            let text = format!("departure from Figure 2 ({property}): {message}");
+            warnings.push(Warning::new(WarningKind::Departure(property.to_string()), text));
         }
         latest_messages.insert((property, servers.first().copied().unwrap_or_default()), message);
     }

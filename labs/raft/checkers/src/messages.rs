@@ -14,6 +14,7 @@
 //! to the checkers as JSON. Parsing never changes the message that the receiver gets.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use raft_trace::Chunk;
 use serde::{Deserialize, Deserializer};
@@ -47,16 +48,45 @@ pub enum Unread {
     /// The checkers cannot interpret the message, so it may carry any votes and entries. The value
     /// is the hash of the message.
     Opaque(u64),
-    /// A required field is missing or invalid. The value is the reason, such as "has no field
-    /// `term`".
-    Unreadable(String),
+    /// A required field is missing or invalid.
+    Unreadable(FieldError),
 }
 
-impl Unread {
-    /// Returns whether the message is unreadable because a number in it is out of range.
-    #[doc(hidden)]
-    pub fn is_out_of_range(&self) -> bool {
-        matches!(self, Self::Unreadable(reason) if reason.ends_with(OUT_OF_RANGE_SUFFIX))
+/// The reason why the checkers could not parse a required field of a message. The text completes a
+/// sentence about the message, as in "has no field `term`".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FieldError {
+    /// The message has no named fields at all.
+    NoFields,
+    /// No field has one of the usual names for this part.
+    Missing(Part),
+    /// The field mapping does not identify a field of the message as this part.
+    Unidentified(Part),
+    /// The value of this part is not a number or a boolean in the valid range.
+    OutOfRange(Part),
+    /// The log entries have no valid term or command.
+    InvalidEntries,
+    /// The terms and indices cannot occur together in a Raft log.
+    ImpossibleNumbers,
+}
+
+impl fmt::Display for FieldError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoFields => f.write_str("has no named fields"),
+            Self::Missing(part) => write!(f, "has no field `{}`", part.names()[0]),
+            Self::Unidentified(part) => {
+                write!(f, "has no field that could be identified as `{}`", part.names()[0])
+            }
+            Self::OutOfRange(part) => write!(f, "has a `{}` that is out of range", part.names()[0]),
+            Self::InvalidEntries => {
+                f.write_str("contains log entries that lack a valid `term` or `command` field")
+            }
+            Self::ImpossibleNumbers => f.write_str(
+                "refers to a term or an entry that cannot exist, such as an entry of term 0. \
+                 Either the value is wrong, or the code numbers terms or entries in an unusual way",
+            ),
+        }
     }
 }
 
@@ -198,22 +228,21 @@ struct MessageSource<'a> {
 }
 
 /// A function that extracts the known fields of a message. The error is the reason why that failed.
-type ExtractFn<'a, T> = fn(&mut FieldReader<'a>) -> Result<T, String>;
+type ExtractFn<'a, T> = fn(&mut FieldReader<'a>) -> Result<T, FieldError>;
 
 impl<'a> MessageSource<'a> {
     fn read<T: Deserialize<'a>>(
         self,
         extract: ExtractFn<'a, T>,
-    ) -> Result<(T, ExtraFields), String> {
-        let no_fields = || "has no named fields".to_owned();
+    ) -> Result<(T, ExtraFields), FieldError> {
         let Some(json) = self.message.json else {
             // Leftover bytes mean that the sender used a different type.
             let Ok(value) = postcard::from_bytes_exact(self.message.bytes) else {
-                return Err(no_fields());
+                return Err(FieldError::NoFields);
             };
             return Ok((value, ExtraFields::default()));
         };
-        let fields = Fields::parse(json).ok_or_else(no_fields)?;
+        let fields = Fields::parse(json).ok_or(FieldError::NoFields)?;
         let mut reader = FieldReader { is_used: vec![false; fields.0.len()], fields, source: self };
         let value = extract(&mut reader)?;
         Ok((value, reader.extras()))
@@ -305,14 +334,14 @@ impl<'a> FieldReader<'a> {
         self.source.reading?.paths.get(&part)
     }
 
-    fn value(&mut self, part: Part) -> Result<&Value<'a>, String> {
+    fn value(&mut self, part: Part) -> Result<&Value<'a>, FieldError> {
         let index = match self.mapped_path(part) {
             Some(path) => self.fields.0.iter().position(|field| Some(&field.path) == path.as_ref()),
             None => self.fields.find_by_role(part),
         };
-        let index = index.ok_or_else(|| match self.source.reading {
-            Some(_) => format!("has no field that could be identified as `{}`", part.names()[0]),
-            None => format!("has no field `{}`", part.names()[0]),
+        let index = index.ok_or(match self.source.reading {
+            Some(_) => FieldError::Unidentified(part),
+            None => FieldError::Missing(part),
         })?;
         self.is_used[index] = true;
         Ok(&self.fields.0[index].value)
@@ -320,7 +349,7 @@ impl<'a> FieldReader<'a> {
 
     /// Returns the number in the field that has the role `part`. Log indices are converted to the
     /// lab's standard numbering, in which the first entry has index 1.
-    fn number<T: TryFrom<i128>>(&mut self, part: Part) -> Result<T, String> {
+    fn number<T: TryFrom<i128>>(&mut self, part: Part) -> Result<T, FieldError> {
         let number = self.value(part)?.number();
         let number = number.map(|number| match (self.source.reading, part) {
             (Some(reading), Part::LastIndex | Part::PrevIndex | Part::IncludedIndex) => {
@@ -331,29 +360,29 @@ impl<'a> FieldReader<'a> {
             (Some(_), Part::LastTerm | Part::PrevTerm | Part::IncludedTerm) if number == -1 => 0,
             _ => number,
         });
-        number.and_then(|number| number.try_into().ok()).ok_or_else(|| out_of_range_error(part))
+        number.and_then(|number| number.try_into().ok()).ok_or(FieldError::OutOfRange(part))
     }
 
-    fn boolean(&mut self, part: Part) -> Result<bool, String> {
+    fn boolean(&mut self, part: Part) -> Result<bool, FieldError> {
         match (self.source.reading.and_then(|reading| reading.yes.as_ref()), self.value(part)?) {
             (Some(yes), value) => Ok(value == yes),
             (None, Value::Flag(flag)) => Ok(*flag),
-            _ => Err(out_of_range_error(part)),
+            _ => Err(FieldError::OutOfRange(part)),
         }
     }
 
-    fn sender(&mut self, part: Part) -> Result<ServerId, String> {
+    fn sender(&mut self, part: Part) -> Result<ServerId, FieldError> {
         let id_in_message = self.number(part);
         self.source.sender.map_or(id_in_message, Ok)
     }
 
     /// Returns the term in a reply. A reply that is parsed with a field mapping ([`Reading`]) may
     /// omit the term. The result is then 0, which means unknown.
-    fn reply_term(&mut self) -> Result<Term, String> {
+    fn reply_term(&mut self) -> Result<Term, FieldError> {
         self.number(Part::Term).or_else(|reason| self.source.reading.map(|_| 0).ok_or(reason))
     }
 
-    fn vote_request(&mut self) -> Result<RequestVoteArgs, String> {
+    fn vote_request(&mut self) -> Result<RequestVoteArgs, FieldError> {
         Ok(RequestVoteArgs {
             term: self.number(Part::Term)?,
             candidate_id: self.sender(Part::Candidate)?,
@@ -362,12 +391,12 @@ impl<'a> FieldReader<'a> {
         })
     }
 
-    fn vote_reply(&mut self) -> Result<RequestVoteReply, String> {
+    fn vote_reply(&mut self) -> Result<RequestVoteReply, FieldError> {
         let term = self.reply_term()?;
         Ok(RequestVoteReply { term, vote_granted: self.boolean(Part::Granted)? })
     }
 
-    fn append_request(&mut self) -> Result<AppendArgs, String> {
+    fn append_request(&mut self) -> Result<AppendArgs, FieldError> {
         Ok(AppendArgs {
             term: self.number(Part::Term)?,
             leader_id: self.sender(Part::Leader)?,
@@ -390,7 +419,7 @@ impl<'a> FieldReader<'a> {
         Some(indices.any(|(value, expected)| value.number() != Some(expected)))
     }
 
-    fn entries(&mut self) -> Result<Vec<EntrySeen>, String> {
+    fn entries(&mut self) -> Result<Vec<EntrySeen>, FieldError> {
         let uses_contract = self.source.reading.is_none();
         let parts = [Part::EntryTerm, Part::Command].map(|part| (part, self.mapped_path(part)));
         let entries = |list: &List<'_>| {
@@ -414,13 +443,11 @@ impl<'a> FieldReader<'a> {
             Value::List(list) => entries(list),
             _ => None,
         }
-        .ok_or_else(|| {
-            "contains log entries that lack a valid `term` or `command` field".to_owned()
-        })
+        .ok_or(FieldError::InvalidEntries)
     }
 
     /// Extracts the fields of an InstallSnapshot request, except for the snapshot data.
-    fn snapshot_request(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
+    fn snapshot_request(&mut self) -> Result<InstallSnapshotArgs<'a>, FieldError> {
         let _ = self.value(Part::Data);
         let chunk = match (self.number(Part::Offset).ok(), self.boolean(Part::Done).ok()) {
             (None, None) | (Some(0), Some(true)) => None,
@@ -436,13 +463,13 @@ impl<'a> FieldReader<'a> {
         })
     }
 
-    fn snapshot_reply(&mut self) -> Result<InstallSnapshotReply, String> {
+    fn snapshot_reply(&mut self) -> Result<InstallSnapshotReply, FieldError> {
         Ok(InstallSnapshotReply { term: self.reply_term()? })
     }
 
     /// Extracts the fields of an AppendEntries reply. `next_index` is optional, because Figure 2
     /// does not have it and implementations may send other hints. It is 0 if it is unknown.
-    fn append_reply(&mut self) -> Result<AppendEntriesReply, String> {
+    fn append_reply(&mut self) -> Result<AppendEntriesReply, FieldError> {
         let (term, success) = (self.reply_term()?, self.boolean(Part::Success)?);
         let next_index = self.number(Part::NextIndex).ok();
         let next_index = next_index.or_else(|| self.index_after_match().filter(|_| success));
@@ -461,13 +488,6 @@ impl<'a> FieldReader<'a> {
             index => LogIndex::try_from(index).ok()?.checked_add(1),
         }
     }
-}
-
-/// The end of every reason that `out_of_range_error` returns.
-const OUT_OF_RANGE_SUFFIX: &str = "that is out of range";
-
-fn out_of_range_error(part: Part) -> String {
-    format!("has a `{}` {OUT_OF_RANGE_SUFFIX}", part.names()[0])
 }
 
 /// The arguments of AppendEntries. Each command is hashed during deserialization, without being

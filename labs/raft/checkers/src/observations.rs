@@ -4,6 +4,8 @@
 //! Most events of an incarnation that has crashed are ignored. The exceptions have a comment in
 //! their method.
 
+use std::fmt::Display;
+
 use std::time::Duration;
 
 use protocol::cluster::Incarnation;
@@ -92,8 +94,8 @@ impl Checkers {
 
     /// Disables the checks that depend on `method`, because one of its messages cannot be parsed.
     /// `part` specifies which message, such as "reply to".
-    pub fn unreadable(&mut self, method: &str, part: &str, reason: &str) {
-        self.coverage.record_unreadable(method, part, reason);
+    pub fn unreadable(&mut self, method: &str, part: &str, reason: impl Display) {
+        self.coverage.record_unreadable(method, part, &reason.to_string());
     }
 
     /// Records that `to` receives a message of `method` from `from`. `unread` is the part of the

@@ -63,10 +63,11 @@ impl Checkers {
             Request::Install(_) => format!(", lastIncludedIndex {}", position.index),
             _ => String::new(),
         };
-        self.departures.warnings.push(format!(
+        let message = format!(
             "server {receiver} refused the same {method} request from server {sender} (term \
              {term}{field}) at least {WARNING_REFUSALS} times. The sender retries without making \
              progress"
-        ));
+        );
+        self.departures.warnings.push(message.into());
     }
 }

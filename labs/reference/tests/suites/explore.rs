@@ -112,7 +112,7 @@ fn run_stays_the_same_if_the_scenario_specifies_the_place_that_the_seed_chose() 
         assert!(with_place.to_string().contains("1 stall at raft/src/"), "{with_place}");
         let repeated = run_scenario(&with_place, raft::submission(), seed);
         assert_eq!((repeated.result, repeated.stats.hash), (Ok(()), original.stats.hash));
-        assert_eq!(repeated.tally.warnings, [""; 0]);
+        assert_eq!(repeated.tally.warnings, []);
     }
 }
 
@@ -120,8 +120,8 @@ fn run_stays_the_same_if_the_scenario_specifies_the_place_that_the_seed_chose() 
 fn stall_at_a_line_that_no_thread_reaches_causes_a_warning() {
     let scenario = "servers 3; until 1s; 0 stall at src/lock.rs:1".parse().unwrap();
     let warnings = run_scenario(&scenario, raft::submission(), 1).tally.warnings;
-    assert!(warnings[0].starts_with("no thread stalled at src/lock.rs:1,"), "{warnings:?}");
-    assert!(scenario::stall::is_unreached_place_warning(&warnings[0]));
+    assert!(warnings[0].message.starts_with("no thread stalled at src/lock.rs:1,"), "{warnings:?}");
+    assert!(warnings[0].is_about_scenario());
 }
 
 #[test]

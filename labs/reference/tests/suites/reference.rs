@@ -22,7 +22,7 @@ fn reference_raft_passes_every_test_on_the_simulated_clock() {
                 let Run { result, mut tally, stats, .. } = run(test, Config::sim(seed));
                 assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
                 assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
-                assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
+                assert_eq!(tally.warnings, [], "{}", test.course_name);
                 // Skip the test that runs random scenarios, because its steps depend on the
                 // scenario.
                 if suite.needs == Some("raft") && test.id != scenario::DRAWN_TEST {
@@ -124,7 +124,7 @@ fn reference_bank_passes_every_test_on_the_simulated_clock() {
             assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
             assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
             assert_eq!(tally.steps, test.steps, "{}", test.course_name);
-            assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
+            assert_eq!(tally.warnings, [], "{}", test.course_name);
             for watched in tally.watched {
                 // The `logging` check is not observed here, because log lines are not counted when
                 // the submission runs inside the test process.
@@ -140,7 +140,7 @@ fn reference_bank_passes_the_short_tests_on_the_real_clock() {
     for course_name in ["TestFewTransfers", "TestCreateAccountOnce", "TestMoneyIsConserved"] {
         let run = run(find_test(course_name), Config::real(1));
         assert_eq!(run.result, Ok(()), "{course_name}");
-        assert_eq!(run.tally.warnings, [""; 0], "{course_name}");
+        assert_eq!(run.tally.warnings, [], "{course_name}");
     }
 }
 

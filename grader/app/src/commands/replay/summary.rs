@@ -4,7 +4,6 @@ use std::fmt::Write;
 
 use protocol::mark::Mark;
 use protocol::{Clock, Failure, Observation, Record};
-use reports::unobserved::reason_text;
 use runner::RunResult;
 
 use super::recorded_failure::RecordedFailure;
@@ -115,7 +114,7 @@ pub(super) fn debugger_divergence_warning(
 ///
 /// A violated property is omitted, because the failure message already mentions it.
 fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> {
-    let (mut held, mut unobserved) = (Vec::new(), Vec::<(&str, Vec<&str>)>::new());
+    let (mut held, mut unobserved) = (Vec::new(), Vec::<(_, Vec<&str>)>::new());
     for watched in &record.watched {
         let name = watched.property.as_str();
         match watched.observation(failure) {
@@ -130,9 +129,9 @@ fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> 
         }
     }
     let held = (!held.is_empty()).then(|| format!("held: {}", held.join(", ")));
-    let unobserved = unobserved.into_iter().map(|(reason, names)| {
-        format!("not observed: {} ({})", names.join(", "), reason_text(reason))
-    });
+    let unobserved = unobserved
+        .into_iter()
+        .map(|(reason, names)| format!("not observed: {} ({reason})", names.join(", ")));
     held.into_iter().chain(unobserved).collect()
 }
 

@@ -143,7 +143,7 @@ fn format_heading(result: &RunResult) -> String {
     let violation = result.record.as_ref().and_then(|record| record.warnings.last());
     format!(
         "The test passed, so this analysis treats the violation as the failure: {}",
-        violation.map_or("", String::as_str)
+        violation.map_or("", |warning| &warning.message)
     )
 }
 

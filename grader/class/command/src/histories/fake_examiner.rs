@@ -170,7 +170,6 @@ impl FakeRuns for FakeExaminer {
             logs: None,
             sandbox: None,
             notes: Vec::new(),
-            subjects: Vec::new(),
         };
         Ok(aggregate.report(&session, Duration::ZERO, false))
     }

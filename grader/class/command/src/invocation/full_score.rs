@@ -50,7 +50,6 @@ pub(super) fn full_score_of_tests(
         logs: None,
         sandbox: None,
         notes: Vec::new(),
-        subjects: Vec::new(),
     };
     let empty_report =
         Aggregate::new(suites, plan.tests.count).report(&session, Duration::ZERO, false);

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use raft_checkers::{Encoded, Request, ServerId, Unread, opaque};
+use raft_checkers::{Encoded, FieldError, Request, ServerId, Unread, opaque};
 
 use super::Group;
 use crate::budget::MemoryCharge;
@@ -124,7 +124,7 @@ impl Group {
                  with term 0"
                     .to_owned()
             }
-            (None, Unread::Unreadable(reason)) if unread.is_out_of_range() => reason.clone(),
+            (None, Unread::Unreadable(error @ FieldError::OutOfRange(_))) => error.to_string(),
             (None, _) => return None,
         };
         if has_plausible_numbers(&request) && !matches!(request, Request::Other(_)) {

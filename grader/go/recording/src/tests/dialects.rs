@@ -196,6 +196,7 @@ impl Cluster {
             .watched
             .into_iter()
             .filter_map(|watched| watched.not_observed)
+            .map(String::from)
             .collect()
     }
 }

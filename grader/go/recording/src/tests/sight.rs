@@ -13,7 +13,12 @@ fn cluster_tape() -> RecordingBuilder {
 
 impl RecordingBuilder {
     fn unobserved_reasons(&self) -> Vec<String> {
-        self.findings().watched.into_iter().filter_map(|watched| watched.not_observed).collect()
+        self.findings()
+            .watched
+            .into_iter()
+            .filter_map(|watched| watched.not_observed)
+            .map(String::from)
+            .collect()
     }
 
     #[track_caller]

@@ -105,7 +105,7 @@ pub(crate) fn run_with_context(
         failure: kind_and_message,
         property,
         step,
-        warnings,
+        warnings: warnings.into_iter().map(|warning| warning.message).collect(),
         description: account,
         unobserved: hidden,
     }

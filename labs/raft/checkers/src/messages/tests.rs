@@ -40,7 +40,7 @@ fn reply_parser_finds_known_fields_by_name() {
 #[test]
 fn reply_parser_reports_a_missing_or_invalid_field() {
     let unreadable_reason = |value| match Reply::read(APPEND, Some(json_message(value))) {
-        (Reply::Other, Unread::Unreadable(reason)) => reason,
+        (Reply::Other, Unread::Unreadable(reason)) => reason.to_string(),
         other => panic!("{other:?}"),
     };
     assert_eq!(unreadable_reason(json!({"term": 3, "failed": false})), "has no field `success`");

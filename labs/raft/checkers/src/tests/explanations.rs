@@ -267,7 +267,7 @@ fn checker_warns_once_about_a_request_that_is_refused_thousands_of_times() {
         (0..times).for_each(|_| cluster.0.handled(follower, 0, &request, &reply).unwrap());
     };
     refuse(&mut cluster, WARNING_REFUSALS - 1);
-    assert_eq!(cluster.0.take_warnings(), [""; 0]);
+    assert_eq!(cluster.0.take_warnings(), []);
     refuse(&mut cluster, 2 * WARNING_REFUSALS);
     cluster.assert_warning(
         "server 2 refused the same AppendEntries request from server 0 (term 1, prevLogIndex 9) \

@@ -161,14 +161,14 @@ impl Cluster {
     fn assert_warning(&mut self, expected: &str) {
         let warnings = self.0.take_warnings();
         assert!(
-            matches!(&warnings[..], [warning] if warning.contains(expected)),
+            matches!(&warnings[..], [warning] if warning.message.contains(expected)),
             "{expected:?}: {warnings:?}"
         );
     }
 
     #[track_caller]
     fn assert_no_warnings(&mut self) {
-        assert_eq!(self.0.take_warnings(), [""; 0]);
+        assert_eq!(self.0.take_warnings(), []);
     }
 
     fn apply(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {

@@ -137,7 +137,7 @@ impl RaftCheckers {
 fn relax_property_check(mut check: PropertyCheck) -> PropertyCheck {
     let update_properties = [Property::NoGaps, Property::StateMachineSafety].map(Property::name);
     if check.checks == 0 && update_properties.contains(&check.property) {
-        check.not_observed = Some(protocol::NOT_SHOWN.to_owned());
+        check.not_observed = Some(protocol::NotObserved::NotShown.into());
     }
     PropertyCheck { avoidable: false, ..check }
 }

@@ -83,7 +83,7 @@ impl Cluster {
     /// Records whether the cluster reached the situation that tests `property`. If it did not, the
     /// property is reported as not observed.
     pub fn record_reached(&self, property: &'static str, is_reached: bool) {
-        let reason = (!is_reached).then(|| protocol::NOT_REACHED.to_owned());
+        let reason = (!is_reached).then(|| protocol::NotObserved::NotReached.into());
         self.ctx().record_check(PropertyCheck::new(property, is_reached.into(), reason));
     }
 

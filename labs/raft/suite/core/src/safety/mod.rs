@@ -11,6 +11,7 @@ use labkit::bookkeeping::Lock;
 use labkit::cluster::Incarnation;
 use labkit::{Context, PropertyCheck};
 use labrt::{stall, world};
+use protocol::Warning;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, Compacted, LogIndex, Role, ServerId, Term};
 pub use raft_checkers::Property;
@@ -90,8 +91,9 @@ impl Safety {
         self.ctx.fail(failure)
     }
 
-    pub(super) fn warn(&self, warning: String) {
-        self.ctx.warn(self.prefix_with_group(warning));
+    pub(super) fn warn(&self, warning: impl Into<Warning>) {
+        let Warning { message, kind } = warning.into();
+        self.ctx.warn(Warning { message: self.prefix_with_group(message), kind });
     }
 
     /// Prefixes `message` with the name of this Raft group, unless the group is the whole cluster.
