@@ -30,9 +30,6 @@ use crate::json::MAX_REPORT_BYTES;
 use crate::model::{Report, Seed, Tool};
 use crate::sandbox::Sandbox;
 use crate::score::{Flaky, Scheme, Score};
-// This alias keeps the name that `ReadError` had before version 0.3.
-#[doc(hidden)]
-pub use crate::stored::ReadError as SummaryError;
 use crate::stored::{ReadError, StoredFile};
 use crate::verdict::TestVerdict;
 

@@ -24,7 +24,6 @@ impl Report {
     /// Removes the undetermined runs, which neither passed nor failed, from each test for which
     /// `should_discard` returns `true`. The removed runs are excused. A test without other runs
     /// counts as not run.
-    #[doc(hidden)]
     pub fn discard_undetermined_runs(&mut self, should_discard: impl Fn(&TestReport) -> bool) {
         self.amend_tests(|test| {
             if test.errors == 0 || !should_discard(test) {

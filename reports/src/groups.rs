@@ -324,7 +324,6 @@ const LIST_SEPARATORS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
 
 /// Returns `message` with each number and each list of numbers replaced by `#`. The result is the
 /// same for messages that differ only in indices, terms, server IDs or times.
-#[doc(hidden)]
 pub fn shape(message: &str) -> String {
     let mut shape = String::with_capacity(message.len());
     let mut rest = message.chars().peekable();

@@ -32,7 +32,6 @@ pub fn for_violation(failure: &Failure) -> Option<&'static str> {
 }
 
 /// Returns the facts and the hint of a failure with this violated `property` and `message`.
-#[doc(hidden)]
 pub fn explain(property: Option<&str>, message: &str) -> Explanation {
     let mut explanation = Explanation::parse(message);
     if explanation.hint.is_none() {

@@ -205,10 +205,6 @@ impl fmt::Display for Tool {
     }
 }
 
-// This alias keeps the name that `SubmissionInfo` had before version 1.0.
-#[doc(hidden)]
-pub use SubmissionInfo as Submission;
-
 /// Name and path of the submission that was graded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

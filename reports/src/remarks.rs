@@ -128,7 +128,6 @@ impl Report {
 
     /// Returns whether a test lacks runs because other tests failed or hung, and not because of a
     /// time limit.
-    #[doc(hidden)]
     pub fn has_skipped_runs(&self) -> bool {
         let has_deadline = self.notes_about(Subject::Deadline).next().is_some();
         let may_have_failed_fast = self.totals.failed_runs > 0 && !has_deadline;

@@ -23,7 +23,6 @@ pub const COMMAND: &str = "grader";
 
 /// The option whose value (a `Mark`) describes the original failed run. It is the last option of a
 /// replay command.
-#[doc(hidden)]
 pub const WAS: &str = "--was";
 
 /// Explains the options of a replay command to a reader who sees the command for the first time.
@@ -31,7 +30,6 @@ const OPTIONS_NOTE: &str = "(--was identifies this failure; the other options se
 
 /// Relative path of the course's settings file in the starter code. The path is the same in every
 /// student's folder.
-#[doc(hidden)]
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
 
 /// The command-line options whose values are machine-specific paths.
@@ -91,7 +89,6 @@ pub fn elsewhere(line: &str) -> String {
 
 /// Removes the option `-S folder` from the command `line`. The option is unnecessary if the user
 /// runs the command in `folder`.
-#[doc(hidden)]
 pub fn within(line: &str, folder: &std::path::Path) -> String {
     let Some(mut words) = words(line) else { return line.to_owned() };
     if let Some(index) = words.windows(2).position(|pair| pair[0] == "-S" && pair[1] == folder) {

@@ -265,7 +265,6 @@ impl Flaky {
     }
 
     /// Returns how many of a test's `count` runs may fail before the test can earn no points.
-    #[doc(hidden)]
     pub fn max_failed_runs(self, count: u64) -> u64 {
         match self {
             Self::AllOrNothing => 0,

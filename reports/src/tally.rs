@@ -280,7 +280,6 @@ impl Aggregate {
 impl Report {
     /// Adds to the total wall time and CPU time. Use this for runs that the report does not list,
     /// such as the reruns on the real clock that confirm a simulated failure.
-    #[doc(hidden)]
     pub fn add_time(&mut self, wall: Duration, cpu: Duration) {
         let add = |total_s: f64, time: Duration| {
             micros_to_seconds(seconds_to_micros(total_s + time.as_secs_f64()))

@@ -17,7 +17,6 @@ impl Report {
     /// the submission's Raft. `enforces_raft_safety` takes a test ID, and returns whether Raft's
     /// safety affects that test's result. Only such tests are marked, and only if they have a
     /// passed run.
-    #[doc(hidden)]
     pub fn mark_unchecked_raft(&mut self, enforces_raft_safety: impl Fn(&str) -> bool) {
         let is_relevant = |test: &TestReport| enforces_raft_safety(&test.id) && test.passed() > 0;
         let tests: Vec<&TestReport> =
@@ -33,7 +32,6 @@ impl Report {
 
     /// Returns sentences that explain why the submission's Raft was not checked. Returns `None` if
     /// no test has [`TestReport::has_unchecked_raft`] set.
-    #[doc(hidden)]
     pub fn unchecked_raft(&self) -> Option<String> {
         let tests = || self.tests().filter(|test| test.has_unchecked_raft);
         tests().next()?;

@@ -188,9 +188,8 @@ fn student_page_shows_the_graded_version_below_the_points() {
         reasons: Vec::new(),
     };
     let version = "Graded version: upload <b>.zip";
-    let graded =
-        student::graded_with_version(&heading, Some(version), &flaky_report(), &Timelines::none());
-    for page in [&graded, &student::ungraded_with_version(&heading, Some(version), "error")] {
+    let graded = student::graded(&heading, Some(version), &flaky_report(), &Timelines::none());
+    for page in [&graded, &student::ungraded(&heading, Some(version), "error")] {
         let text = visible_text(page);
         let mut lines = text.lines().skip_while(|line| !line.starts_with("3 of 4 points"));
         assert_eq!(lines.nth(1), Some(version), "{text}");

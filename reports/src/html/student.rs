@@ -71,14 +71,9 @@ impl Heading {
     }
 }
 
-/// Renders the HTML page for a submission whose tests were run.
-pub fn graded(heading: &Heading, report: &Report, timelines: &Timelines) -> String {
-    graded_with_version(heading, None, report, timelines)
-}
-
-/// Like [`graded`], but shows `version` below the points. `version` is a line that says which
-/// upload or commit was graded.
-pub fn graded_with_version(
+/// Renders the HTML page for a submission whose tests were run. `version` is a line that says which
+/// upload or commit was graded. The page shows it below the points.
+pub fn graded(
     heading: &Heading,
     version: Option<&str>,
     report: &Report,
@@ -95,12 +90,8 @@ pub fn graded_with_version(
 }
 
 /// Renders the HTML page for a submission that has no report. `details` is the compiler output.
-pub fn ungraded(heading: &Heading, details: &str) -> String {
-    ungraded_with_version(heading, None, details)
-}
-
-/// Like [`ungraded`], but shows `version` below the points. See [`graded_with_version`].
-pub fn ungraded_with_version(heading: &Heading, version: Option<&str>, details: &str) -> String {
+/// For `version`, see [`graded`].
+pub fn ungraded(heading: &Heading, version: Option<&str>, details: &str) -> String {
     let mut head = Header {
         brand: "report",
         subject: String::new(),

@@ -250,7 +250,6 @@ impl TestReport {
 
     /// Excuses `runs` of the planned runs, so that they do not lower the score. Does nothing unless
     /// a run has passed, because there is then no evidence that the missing runs would pass.
-    #[doc(hidden)]
     pub fn excuse_runs(&mut self, runs: u64) {
         let runs = if self.scored_as_passed() > 0 { runs.min(self.not_made()) } else { 0 };
         self.planned -= runs;

@@ -33,7 +33,6 @@ pub(crate) mod cluster;
 pub mod columns;
 mod command_origins;
 mod digest;
-#[doc(hidden)]
 pub mod list;
 pub mod model;
 mod narrow;

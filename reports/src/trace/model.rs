@@ -45,7 +45,6 @@ pub struct Trace {
     pub stalled_ns: Option<u64>,
     /// The source lines that threads executed, if a diagnostic probe (`protocol::probe`) recorded
     /// them.
-    #[doc(hidden)]
     pub thread_steps: Vec<ThreadStep>,
 }
 
@@ -76,7 +75,6 @@ impl Trace {
     }
 
     /// Returns the names of the replica groups, each with the IDs of its servers.
-    #[doc(hidden)]
     pub fn named_groups(&self) -> Vec<(&str, Vec<Server>)> {
         self.group_by_name(0..self.servers)
     }

@@ -26,7 +26,6 @@ pub(super) fn remaining_events(trace: &Trace, selection: &Selection) -> Option<V
 
 impl Trace {
     /// Returns `true` if any event concerns the key, the client and the group of `selection`.
-    #[doc(hidden)]
     pub fn has_match(&self, selection: &Selection) -> bool {
         matching_events(self, selection).is_none_or(|matches| matches.contains(&true))
     }

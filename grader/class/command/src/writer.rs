@@ -238,12 +238,7 @@ impl ReportWriter<'_> {
             if self.writes_html(id) {
                 write(
                     &format!("{name}.html"),
-                    &student::graded_with_version(
-                        &heading,
-                        version,
-                        report,
-                        &Timelines::read(report),
-                    ),
+                    &student::graded(&heading, version, report, &Timelines::read(report)),
                 )?;
             }
         }
@@ -272,7 +267,7 @@ impl ReportWriter<'_> {
                 self.folders.write(
                     &row.id,
                     &format!("{name}.html"),
-                    &student::ungraded_with_version(&heading, version, details),
+                    &student::ungraded(&heading, version, details),
                 )?;
             }
         }
@@ -305,11 +300,15 @@ impl ReportWriter<'_> {
         };
         let options = Options { width: REPORT_WIDTH, color: false };
         let content = match (Report::read(&from.join(JSON_REPORT)), self.writes_html(&row.id)) {
-            (Ok(report), true) => student::graded(&heading, &report, &Timelines::read(&report)),
+            (Ok(report), true) => {
+                student::graded(&heading, None, &report, &Timelines::read(&report))
+            }
             (Ok(report), false) => {
                 heading_to_text(&heading) + &reports::terminal::render(&report, options)
             }
-            (Err(_), true) => student::ungraded(&heading, &results::read_failure_details(from)),
+            (Err(_), true) => {
+                student::ungraded(&heading, None, &results::read_failure_details(from))
+            }
             (Err(_), false) => heading_to_text(&heading) + &results::read_failure_details(from),
         };
         self.folders.write(&row.id, file, &content)
