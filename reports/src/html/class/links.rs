@@ -2,10 +2,10 @@
 //! without a web server.
 
 use std::ffi::OsStr;
-use std::fmt::Write;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
 use serde::Serialize;
 
 use crate::class::Row;
@@ -18,6 +18,10 @@ const SAFE_EXTENSIONS: [&str; 16] = [
     "7z", "csv", "diff", "go", "gz", "java", "md", "patch", "py", "rar", "rs", "tar", "tgz",
     "toml", "txt", "zip",
 ];
+
+/// The ASCII characters that are percent-encoded in the path of a URL.
+const ESCAPED_BYTES: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_');
 
 /// A label that is rendered as a hyperlink if it has a URL, and as plain text otherwise.
 #[derive(Serialize)]
@@ -148,14 +152,5 @@ impl Link {
 
 /// Percent-encodes the bytes of `path`, which do not have to be valid UTF-8.
 fn percent_encode(path: &Path) -> String {
-    let mut url = String::new();
-    for &byte in path.as_os_str().as_bytes() {
-        if byte.is_ascii_alphanumeric() || b"/-._".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            // Writing to a string cannot fail.
-            let _ = write!(url, "%{byte:02X}");
-        }
-    }
-    url
+    percent_encoding::percent_encode(path.as_os_str().as_bytes(), ESCAPED_BYTES).to_string()
 }
