@@ -21,7 +21,7 @@ pub const SAMPLE_CAP: usize = 1_000;
 
 /// A metric that is measured for each run. Each metric is a column of a [`Sample`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Column {
+pub(crate) enum Column {
     /// Duration of the run in microseconds, on the run's clock (simulated or real).
     Virtual,
     /// Simulated time of the run in microseconds. A run on the real clock has no value.
@@ -72,7 +72,7 @@ struct MetricStats {
 /// The measurements of a test's runs, stored as exact statistics and a bounded sample of individual
 /// runs.
 #[derive(Clone, Debug, Default)]
-pub struct Sample {
+pub(crate) struct Sample {
     stats: [Option<MetricStats>; COLUMN_COUNT],
     /// The sampled runs, keyed by the hash of their iteration number. Contains at most
     /// [`SAMPLE_CAP`] runs.
@@ -82,7 +82,7 @@ pub struct Sample {
 impl Sample {
     /// Adds a finished run. `group` is the index of the run's failure group, in the order in which
     /// the groups were created.
-    pub fn add(&mut self, outcome: &RunOutcome, passed: bool, group: Option<usize>) {
+    pub(crate) fn add(&mut self, outcome: &RunOutcome, passed: bool, group: Option<usize>) {
         let measurements = run_measurements(outcome);
         for (stats, value) in self.stats.iter_mut().zip(measurements) {
             if let Some(value) = value {
@@ -101,18 +101,18 @@ impl Sample {
 
     /// Returns the minimum, median and maximum of `column` as integers. Returns `None` if no run
     /// has a value in that column.
-    pub fn counts(&self, column: Column) -> Option<Spread<u64>> {
+    pub(crate) fn counts(&self, column: Column) -> Option<Spread<u64>> {
         let stats = self.stats[column as usize]?;
         Some(stats.spread(self.runs.values().filter_map(|run| run.measurements[column as usize])))
     }
 
     /// Returns the minimum, median and maximum of a time column, in seconds.
-    pub fn seconds(&self, column: Column) -> Option<Spread<f64>> {
+    pub(crate) fn seconds(&self, column: Column) -> Option<Spread<f64>> {
         self.counts(column).map(spread_in_seconds)
     }
 
     /// Returns the sum of `column` over all runs.
-    pub fn sum(&self, column: Column) -> u128 {
+    pub(crate) fn sum(&self, column: Column) -> u128 {
         self.stats[column as usize].map_or(0, |stats| stats.sum)
     }
 
@@ -120,7 +120,7 @@ impl Sample {
     ///
     /// `positions` maps the creation index of each failure group to its position in the report.
     /// `time` selects the column that is reported as `virtual_s`.
-    pub fn listed(&self, positions: &[usize], time: Column) -> Vec<SampledRun> {
+    pub(crate) fn listed(&self, positions: &[usize], time: Column) -> Vec<SampledRun> {
         let mut runs: Vec<SampledRun> =
             self.runs.values().map(|run| run.to_report(positions, time)).collect();
         runs.sort_unstable_by_key(|run| run.iteration);

@@ -79,7 +79,7 @@ impl TestVerdict {
 }
 
 /// The label that is shown as the verdict of a test for which no run finished.
-pub const NOT_RUN: &str = "not run";
+pub(crate) const NOT_RUN: &str = "not run";
 
 impl TestVerdict {
     /// Returns the label of the verdict for display, such as "not implemented".

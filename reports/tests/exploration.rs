@@ -2,12 +2,12 @@
 
 use insta::assert_snapshot;
 use protocol::{Failure, FailureKind, Policy};
+use reports::PropertyVerdict;
 use reports::exploration::{
     self, Conclusion, Exploration, FailedRun, Part, SCHEMA, Undetermined, Violation,
 };
 use reports::model::{PropertyReport, Reason, Warning};
 use reports::terminal::{self, Options};
-use reports::verdict::PropertyVerdict;
 use reports::{Seed, SubmissionInfo, Tool};
 
 use crate::schemas::{load_schema, parse_and_validate};

@@ -5,9 +5,9 @@ use crate::fixtures::{
     passed_run, safety_violation, with_property,
 };
 use protocol::{Failure, FailureKind};
+use reports::PropertyVerdict;
 use reports::RunOutcome;
 use reports::model::PropertyReport;
-use reports::verdict::PropertyVerdict;
 
 const PROPERTY: &str = "election safety";
 

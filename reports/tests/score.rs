@@ -159,7 +159,7 @@ proptest! {
             let mut counts = SuiteCounts::of(&passing_report());
             for test in &mut counts[0].tests {
                 (test.planned, test.runs, test.failed) = (8, 8, 8 - passed);
-                let counts = reports::verdict::Counts {
+                let counts = reports::Counts {
                     runs: 8,
                     failed: 8 - passed,
                     ..Default::default()

@@ -161,7 +161,7 @@ fn median_of_many_runs_is_estimated_from_an_unbiased_sample() {
         run
     }));
     let test = &report.suites[0].tests[0];
-    assert_eq!(test.sampled_runs.len(), reports::sample::SAMPLE_CAP);
+    assert_eq!(test.sampled_runs.len(), reports::SAMPLE_CAP);
     let Spread { min, median, max } = test.rpcs.unwrap();
     assert_eq!((min, max), (0, runs - 1), "exact whatever the sample");
     assert!((9_000..11_000).contains(&median), "{median} is far from the middle");

@@ -6,7 +6,7 @@ use confine::protection::{Kind, Protection};
 use confine::{Mode, Sandbox, children};
 use jiff::Timestamp;
 use protocol::{Clock, Policy};
-use reports::sandbox::Protection as Reported;
+use reports::Protection as Reported;
 
 use crate::build::Harness;
 use crate::files::absolute;
