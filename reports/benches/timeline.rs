@@ -33,7 +33,7 @@ fn main() {
         Ok(tools) => tools,
         Err(missing) => return eprintln!("skipped: {missing}"),
     };
-    let timeline = Timeline::of(&traces::long_trace(100_000));
+    let timeline = Timeline::from_trace(&traces::long_trace(100_000));
     let run = Run {
         title: "bench",
         outcome: "failed",

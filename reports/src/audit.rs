@@ -25,11 +25,11 @@ use serde::{Deserialize, Serialize};
 use crate::model::{Seed, Tool};
 use crate::units::plural;
 
-pub use bug::{AboutBug, Bug, BugStatus, SuiteDetection, TestDetection};
-pub use detection::{Detection, SURE};
+pub use bug::{Bug, BugDescription, BugStatus, SuiteDetection, TestDetection};
+pub use detection::{Detection, MIN_CATCH_PROBABILITY};
 pub use explored::Explored;
-pub use variant::{AboutVariant, Alarm, LeftOut, Variant, VariantStatus};
-pub use worth::{TestCatches, worths};
+pub use variant::{Alarm, LeftOut, Variant, VariantDescription, VariantStatus};
+pub use worth::{TestCatches, catches_per_test};
 
 /// The value of [`Audit::schema`]. Within version 1, fields may be added, but existing fields keep
 /// their name and meaning and are never removed.
@@ -87,8 +87,8 @@ impl Audit {
     }
 
     /// Returns the bugs that the suites did not catch as expected.
-    pub fn lapses(&self) -> impl Iterator<Item = &Bug> {
-        self.bugs.iter().filter(|bug| bug.status.is_lapse())
+    pub fn missed_bugs(&self) -> impl Iterator<Item = &Bug> {
+        self.bugs.iter().filter(|bug| bug.status.fails_audit())
     }
 
     /// Summarizes how well exploration (the search with random scenarios) found the bugs. Returns

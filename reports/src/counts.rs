@@ -92,7 +92,7 @@ impl TestCounts {
 
 impl SuiteCounts {
     /// Returns the counts of each suite in `report`.
-    pub fn of(report: &Report) -> Vec<Self> {
+    pub fn from_report(report: &Report) -> Vec<Self> {
         report.suites.iter().map(Self::from).collect()
     }
 }

@@ -25,7 +25,7 @@ impl Scheme {
     /// Adds notes about the deductions that the score of `report` cannot show.
     pub(crate) fn note_hidden_costs(&self, report: &mut Report) {
         let deducting = || report.tests().filter(|test| self.charges_for_failures(&(*test).into()));
-        let unfinished = deducting().filter(|test| test.failed == 0 && test.not_made() > 0);
+        let unfinished = deducting().filter(|test| test.failed == 0 && test.missing_runs() > 0);
         let unfinished: Vec<String> = unfinished.map(|test| test.id.clone()).collect();
         let Some(score) = report.score.as_ref().map(|marks| marks.score) else { return };
         let has_no_points = score.of <= 0.0 && report.tests().all(|test| test.points == 0);

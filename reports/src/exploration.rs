@@ -205,7 +205,7 @@ impl Exploration {
 impl Violation {
     /// Returns the run to show to the user, which is the shrunk run if one exists and otherwise the
     /// original run.
-    pub fn told(&self) -> &FailedRun {
+    pub fn smallest_run(&self) -> &FailedRun {
         self.shrunk.as_ref().unwrap_or(&self.found)
     }
 
@@ -213,7 +213,7 @@ impl Violation {
     ///
     /// Example: "Shrunk the failing scenario from 61 events to 4, from 7 servers to 3, and from
     /// 8.2 s to 1.5 s, in 512 attempts:"
-    pub fn shrinking(&self) -> String {
+    pub fn describe_shrinking(&self) -> String {
         let FailedRun { servers, events, until_s, .. } = &self.found;
         let size = |case: &FailedRun| {
             let events = plural(case.events as u64, "event");

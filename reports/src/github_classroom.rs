@@ -81,7 +81,7 @@ fn render_with_hidden(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) ->
     }));
     let remarks = remark_rows(report, hidden).into_iter();
     tests.extend(remarks.map(|(name, message)| zero_point_row(Status::Fail, name, message)));
-    encode_results(scheme.score(&SuiteCounts::of(report)).rounded().of, tests)
+    encode_results(scheme.score(&SuiteCounts::from_report(report)).rounded().of, tests)
 }
 
 /// Renders the Base64-encoded result for a submission whose tests were not run.

@@ -188,7 +188,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
         let number = report.suites.len() + report.overruns().len() + 2;
         tests.push(zero_point_row(row_text, number, visibility));
     }
-    let score = options.scheme.score(&SuiteCounts::of(report)).rounded();
+    let score = options.scheme.score(&SuiteCounts::from_report(report)).rounded();
     let points =
         score_adjustment(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
     let results = Results {
@@ -360,7 +360,7 @@ fn totals_lines(report: &Report, score: Score) -> Vec<String> {
         format!("{}: {} of {} points", report.submission.name, score.points, score.of),
         format!("{test_counts}; seed {}", report.seed),
     ];
-    lines.extend(score::story(report).into_iter().skip(1));
+    lines.extend(score::explain_points(report).into_iter().skip(1));
     if totals.flaky > 0 {
         let hint = "A flaky test passed in some runs and failed in others. This means that the \
                     code has a bug that appears only with certain timing.";

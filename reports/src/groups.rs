@@ -22,7 +22,7 @@ use protocol::hint::Explanation;
 use protocol::{Failure, FailureKind, cut};
 
 use crate::model::{FailureGroup, Seed};
-use crate::outcome::{Noted, RunOutcome};
+use crate::outcome::{RunEffect, RunOutcome};
 
 /// Maximum number of failure groups that are stored for one test. Further failures are only
 /// counted, so the stored groups then depend on the order in which the runs finish.
@@ -118,12 +118,12 @@ pub struct Groups {
 
 impl Groups {
     /// Adds a failed run to its group, and returns the group's index in `by_arrival`. The index is
-    /// `None` if a new group would exceed `GROUP_CAP`. The returned `Noted` tells whether the run
-    /// created a group, and whether the run now represents its group.
-    pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, Noted) {
+    /// `None` if a new group would exceed `GROUP_CAP`. The returned `RunEffect` tells whether the
+    /// run created a group, and whether the run now represents its group.
+    pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, RunEffect) {
         let Some((group, mut noted)) = self.add_below(None, outcome, failure) else {
             self.unlisted += 1;
-            return (None, Noted::failed(false, false));
+            return (None, RunEffect::failed(false, false));
         };
         let final_failure =
             outcome.record.as_ref().and_then(|record| record.final_failure.as_ref());
@@ -131,7 +131,7 @@ impl Groups {
             .filter(|_| failure.kind == FailureKind::Safety)
             .and_then(|final_failure| self.add_below(Some(group), outcome, final_failure));
         let Some((subgroup, noted_in_subgroup)) = subgroup else { return (Some(group), noted) };
-        noted.told |= noted_in_subgroup.told;
+        noted.is_example |= noted_in_subgroup.is_example;
         (Some(subgroup), noted)
     }
 
@@ -143,12 +143,12 @@ impl Groups {
         parent: Option<usize>,
         outcome: &RunOutcome,
         failure: &Failure,
-    ) -> Option<(usize, Noted)> {
+    ) -> Option<(usize, RunEffect)> {
         let keeps_points = outcome.record.as_ref().is_some_and(|record| record.keeps_points);
         let key = (parent, Key::of(failure), keeps_points);
         if let Some(&arrival) = self.index.get(&key) {
             let is_representative = self.by_arrival[arrival].add(outcome, failure);
-            return Some((arrival, Noted::failed(false, is_representative)));
+            return Some((arrival, RunEffect::failed(false, is_representative)));
         }
         if self.groups_below(parent).count() == GROUP_CAP {
             return None;
@@ -157,7 +157,7 @@ impl Groups {
         let group = Group::new(key.1.clone(), outcome, failure);
         self.by_arrival.push(Group { parent, keeps_points, ..group });
         self.index.insert(key, arrival);
-        Some((arrival, Noted::failed(true, true)))
+        Some((arrival, RunEffect::failed(true, true)))
     }
 
     /// Returns the indices of the groups that have the given `parent`.

@@ -39,7 +39,7 @@ impl Rate {
     /// # Panics
     ///
     /// Panics if `failed` is greater than `runs`.
-    pub fn of(failed: u64, runs: u64) -> Option<Self> {
+    pub fn from_counts(failed: u64, runs: u64) -> Option<Self> {
         assert!(
             failed <= runs,
             "the number of failed runs ({failed}) exceeds the number of runs ({runs})"
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     fn rate(failed: u64, runs: u64) -> (f64, f64, f64) {
-        let Rate { point, low, high } = Rate::of(failed, runs).unwrap();
+        let Rate { point, low, high } = Rate::from_counts(failed, runs).unwrap();
         (point, low, high)
     }
 
@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn failure_rate_is_formatted_as_a_percentage_with_an_interval() {
-        let rate = |failed, runs| Rate::of(failed, runs).unwrap();
+        let rate = |failed, runs| Rate::from_counts(failed, runs).unwrap();
         assert_eq!(rate(0, 50).brief(), "under 5.8 %");
         assert_eq!(rate(3, 50).brief(), "6 % (1.3–17 %)");
         assert_eq!(rate(50, 50).brief(), "100 %");
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn failure_rate_is_none_for_zero_runs() {
-        assert_eq!(Rate::of(0, 0), None);
+        assert_eq!(Rate::from_counts(0, 0), None);
     }
 
     #[test]

@@ -117,7 +117,7 @@ fn find_inconsistency(test: &TestReport) -> Option<String> {
         ));
     }
     for PropertyReport { property, standing, held, not_observed, violated, .. } in properties {
-        if *standing != PropertyVerdict::of(*held, *not_observed, *violated) {
+        if *standing != PropertyVerdict::from_counts(*held, *not_observed, *violated) {
             return Some(format!(
                 "in test `{id}`, the property {property:?} has the result `{standing}`, which does \
                  not match its run counts ({held} held, {not_observed} not observed, {violated} \

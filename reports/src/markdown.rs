@@ -90,7 +90,7 @@ fn heading(report: &Report) -> String {
     let mut text = format!("## {name}: {}\n\n", verdicts.join(", "));
     // The result is ignored, because writing to a `String` cannot fail.
     let _ = writeln!(text, "{}; seed {}.", sanitize_line(&run_statistics(report)), report.seed);
-    for line in score::story(report) {
+    for line in score::explain_points(report) {
         let _ = write!(text, "\n{}\n", escape_markdown(&line));
     }
     if report.interrupted {

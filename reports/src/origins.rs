@@ -35,10 +35,10 @@ impl Origins<Shard> {
     /// Returns an error if the shard was already recorded, or if its total number of shards differs
     /// from the recorded shards.
     pub fn add_shard(&mut self, shard: Shard, file: &Path) -> Result<(), PartError> {
-        if let Some(other) = self.0.keys().next().filter(|other| other.of() != shard.of()) {
+        if let Some(other) = self.0.keys().next().filter(|other| other.total() != shard.total()) {
             let reason = format!(
                 "the file contains shard {shard}, but another file is from a split into {} shards",
-                other.of()
+                other.total()
             );
             return Err(PartError::mismatch(file, &reason));
         }

@@ -5,7 +5,7 @@ pub use protocol::RunOutcome;
 /// The result of adding a run to an `Aggregate`. The caller uses it to print new failures
 /// immediately, and to keep only the logs that the report will refer to.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Noted {
+pub struct RunEffect {
     /// Whether the run passed.
     pub passed: bool,
     /// Whether the run failed in a way that no earlier run did.
@@ -13,19 +13,19 @@ pub struct Noted {
     /// Whether the run is currently the example that the report shows for its kind of failure, with
     /// the run's log and replay command. A run with a lower iteration number replaces it if that
     /// run fails in the same way.
-    pub told: bool,
+    pub is_example: bool,
     /// Set if this run's duration pushed its iteration over the time limit that a group of suites
     /// shares.
     pub overrun: Option<Overrun>,
 }
 
-impl Noted {
+impl RunEffect {
     pub(crate) fn passed() -> Self {
-        Self { passed: true, new_failure: false, told: false, overrun: None }
+        Self { passed: true, new_failure: false, is_example: false, overrun: None }
     }
 
     pub(crate) fn failed(new_failure: bool, is_representative: bool) -> Self {
-        Self { passed: false, new_failure, told: is_representative, overrun: None }
+        Self { passed: false, new_failure, is_example: is_representative, overrun: None }
     }
 }
 

@@ -165,7 +165,7 @@ pub struct RunTimeline {
 
 impl End {
     /// Builds the last line of a part file from the shard's `report`.
-    pub fn of(report: &Report) -> Self {
+    pub fn from_report(report: &Report) -> Self {
         let timelines = report.tests().flat_map(|test| {
             let timeline = |seed: Seed, passed: bool, file: &Option<String>| {
                 let file = PathBuf::from(file.as_ref()?);

@@ -73,7 +73,7 @@ fn describe_source_check(test: &TestReport) -> String {
 
 fn describe_runs(test: &TestReport) -> String {
     let outcome = describe_verdict(test);
-    let outcome = match test.not_made() {
+    let outcome = match test.missing_runs() {
         0 => outcome,
         _ if test.is_not_run() => "Not run: no run of this test finished.".to_owned(),
         1 => format!("{outcome} 1 planned run was not completed."),

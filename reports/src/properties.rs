@@ -147,7 +147,7 @@ impl PropertyTally {
         }
         PropertyReport {
             property: property.to_owned(),
-            standing: PropertyVerdict::of(held, not_observed, violated),
+            standing: PropertyVerdict::from_counts(held, not_observed, violated),
             held,
             not_observed,
             violated,

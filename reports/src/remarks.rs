@@ -135,7 +135,7 @@ impl Report {
             if test.given_up {
                 test.is_not_run()
             } else {
-                may_have_failed_fast && test.not_made() > 0
+                may_have_failed_fast && test.missing_runs() > 0
             }
         })
     }

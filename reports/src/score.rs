@@ -108,7 +108,7 @@ pub struct Score {
 
 impl Score {
     /// Returns a score of zero points out of `max_points`.
-    pub fn none_of(max_points: f64) -> Self {
+    pub fn zero_out_of(max_points: f64) -> Self {
         Self { points: 0.0, of: max_points }
     }
 
@@ -171,7 +171,7 @@ impl fmt::Display for Adjusted {
 impl Scheme {
     /// Computes the score of each test and the total score, and stores them in `report`.
     pub fn mark(&self, report: &mut Report) {
-        let counts = SuiteCounts::of(report);
+        let counts = SuiteCounts::from_report(report);
         for (suite, counts) in report.suites.iter_mut().zip(&counts) {
             for (test, test_counts) in suite.tests.iter_mut().zip(&counts.tests) {
                 // Do not round the score of a test, because programs that read the report add up
@@ -219,7 +219,7 @@ impl Scheme {
         let is_withheld = test.unobserved && self.unobserved == Unobserved::Withhold;
         // `Flaky::AtLeast` forgives some failed runs, but it must not forgive a violation.
         if is_withheld || (fraction >= 1.0 && self.charges_for_violation(test)) {
-            return Score::none_of(max_points);
+            return Score::zero_out_of(max_points);
         }
         Score { points: max_points * fraction, of: max_points }
     }
@@ -290,7 +290,7 @@ impl Flaky {
 /// Returns the lines that all output formats use to describe the score. They show the points, and
 /// explain why points are lower than the verdicts suggest. Returns no lines if the report has no
 /// score.
-pub fn story(report: &Report) -> Vec<String> {
+pub fn explain_points(report: &Report) -> Vec<String> {
     let Some(Marks { score: Score { points, of: max_points }, flaky, partial, adjusted }) =
         &report.score
     else {

@@ -38,7 +38,7 @@ impl SecondOpinion {
 
 /// Computes the verdict of an implemented test from its run counts.
 pub(crate) fn verdict_from_counts(runs: u64, failed: u64, errors: u64) -> TestVerdict {
-    TestVerdict::of(Counts { runs, failed, errors, ..Counts::default() })
+    TestVerdict::from_counts(Counts { runs, failed, errors, ..Counts::default() })
 }
 
 impl TestReport {
@@ -81,7 +81,7 @@ impl TestReport {
             self.failed.saturating_sub(self.replaced_runs)
         };
         self.update_verdict();
-        self.failure_rate = Rate::of(self.failed, self.runs);
+        self.failure_rate = Rate::from_counts(self.failed, self.runs);
     }
 
     /// Recomputes the verdict of an implemented test after its run counts have changed.

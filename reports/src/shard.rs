@@ -27,7 +27,7 @@ impl Shard {
     pub const ALL: Self = Self { number: 1, of: 1 };
 
     /// Maximum number of shards in a session.
-    pub const MOST: u64 = 10_000;
+    pub const MAX_TOTAL: u64 = 10_000;
 
     /// Returns the one-based number of this shard.
     pub fn number(self) -> u64 {
@@ -35,7 +35,7 @@ impl Shard {
     }
 
     /// Returns the total number of shards in the session.
-    pub fn of(self) -> u64 {
+    pub fn total(self) -> u64 {
         self.of
     }
 
@@ -115,7 +115,7 @@ impl From<Shard> for String {
 #[error(
     "expected a shard such as `2/8`, which means the second of 8 shards. The maximum number of \
      shards is {}",
-    Shard::MOST
+    Shard::MAX_TOTAL
 )]
 pub struct NoShard;
 
@@ -126,7 +126,7 @@ impl FromStr for Shard {
         let (number, total) = text.split_once('/').ok_or(NoShard)?;
         let number: u64 = number.parse().map_err(|_| NoShard)?;
         let total: u64 = total.parse().map_err(|_| NoShard)?;
-        let is_valid = (1..=total).contains(&number) && total <= Self::MOST;
+        let is_valid = (1..=total).contains(&number) && total <= Self::MAX_TOTAL;
         if is_valid { Ok(Self { number, of: total }) } else { Err(NoShard) }
     }
 }

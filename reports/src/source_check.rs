@@ -26,7 +26,7 @@ impl SourceCheck {
         let counts = check.map_or_else(Counts::default, Self::counts);
         let Counts { runs, failed, errors, .. } = counts;
         TestReport {
-            verdict: TestVerdict::of(counts),
+            verdict: TestVerdict::from_counts(counts),
             runs,
             failed,
             errors,

@@ -22,7 +22,7 @@ use crate::model::{
     Evidence, Report, Seed, SubmissionInfo, SuiteReport, TestReport, Tool, Totals, Warning,
     schema_id,
 };
-use crate::outcome::{Noted, RunOutcome};
+use crate::outcome::{RunEffect, RunOutcome};
 use crate::properties::{PROPERTY_CAP, Properties};
 use crate::remarks::Note;
 use crate::sample::{Column, Sample, micros_to_seconds, seconds_to_micros};
@@ -111,15 +111,15 @@ impl Aggregate {
     /// # Panics
     ///
     /// Panics if the run's test was not selected or is a source check.
-    pub fn record(&mut self, outcome: &RunOutcome) -> Noted {
+    pub fn record(&mut self, outcome: &RunOutcome) -> RunEffect {
         self.record_sanitized(&outcome.clone().harmless())
     }
 
     /// Adds a finished run like `record`, but expects an `outcome` that is already sanitized.
-    pub(crate) fn record_sanitized(&mut self, outcome: &RunOutcome) -> Noted {
+    pub(crate) fn record_sanitized(&mut self, outcome: &RunOutcome) -> RunEffect {
         let tally = tally_mut(&mut self.tests, &outcome.test);
         let overrun = tally.limit_index.and_then(|index| self.iterations[index].add(outcome));
-        Noted { overrun, ..tally.record(outcome) }
+        RunEffect { overrun, ..tally.record(outcome) }
     }
 
     /// Adds the result of a test that checks the source code.
@@ -339,7 +339,7 @@ struct TestTally {
 }
 
 impl TestTally {
-    fn record(&mut self, outcome: &RunOutcome) -> Noted {
+    fn record(&mut self, outcome: &RunOutcome) -> RunEffect {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.paced_runs += u64::from(record.was_paced);
@@ -385,7 +385,7 @@ impl TestTally {
         }
         let (group, noted) = match &failure {
             Some(failure) => self.failures.add(outcome, failure),
-            None => (None, Noted::passed()),
+            None => (None, RunEffect::passed()),
         };
         if kind.is_some_and(FailureKind::says_nothing) {
             let cpu_s = outcome.cpu_s.or(outcome.record.as_ref().map(|record| record.cpu_s));
@@ -409,7 +409,7 @@ impl TestTally {
     }
 
     fn verdict(&self) -> TestVerdict {
-        match TestVerdict::of(self.counts) {
+        match TestVerdict::from_counts(self.counts) {
             // An exploration fails if any scenario fails, even if most scenarios do not trigger the
             // bug.
             TestVerdict::Flaky if self.is_exploration => TestVerdict::Fail,
@@ -444,7 +444,7 @@ impl TestTally {
             runs,
             failed,
             errors,
-            failure_rate: Rate::of(failed, runs),
+            failure_rate: Rate::from_counts(failed, runs),
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
             real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
             replaced_runs: self.replaced_runs,

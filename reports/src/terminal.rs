@@ -249,11 +249,11 @@ fn absent_suites_section(page: &mut Page, report: &Report) {
 fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
     if report.interrupted {
         let done = report.totals.runs + report.totals.errors;
-        // Unlike `not_made`, also count the runs of a test that reached unimplemented code, so that
-        // the total equals the number of runs that the session announced.
-        let missing_runs = |test: &TestReport| test.planned.saturating_sub(test.runs + test.errors);
+        // Unlike `missing_runs`, also count the runs of a test that reached unimplemented code, so
+        // that the total equals the number of runs that the session announced.
+        let unmade_runs = |test: &TestReport| test.planned.saturating_sub(test.runs + test.errors);
         let tests = report.tests().filter(|test| !test.is_absent());
-        let message = match tests.map(missing_runs).sum::<u64>() {
+        let message = match tests.map(unmade_runs).sum::<u64>() {
             0 => format!("stopped early after {}", plural(done, "run")),
             missing => {
                 let planned = plural(done.saturating_add(missing), "run");
@@ -269,7 +269,7 @@ fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
     if let Some(logs) = report.logs.as_ref().filter(|_| has_logs && with_figures) {
         page.line(&format!("logs of failed runs: {}", plain(logs)));
     }
-    for line in score::story(report) {
+    for line in score::explain_points(report) {
         page.wrapped(0, &line);
     }
     let verdicts = verdicts_line(page.painter, report);

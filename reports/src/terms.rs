@@ -71,7 +71,7 @@ const GRADER_KEYS: [&str; 6] = [
 ];
 
 /// Returns only the entries of `terms` that identify the version of the grader.
-pub fn of_the_grader(terms: &Terms) -> Terms {
+pub fn grader_version_terms(terms: &Terms) -> Terms {
     let mut terms = terms.clone();
     terms.retain(|key, _| GRADER_KEYS.contains(&key.as_str()));
     terms

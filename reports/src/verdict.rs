@@ -55,7 +55,7 @@ impl Counts {
 
 impl TestVerdict {
     /// Computes the verdict of a test from its run counts.
-    pub fn of(counts: Counts) -> Self {
+    pub fn from_counts(counts: Counts) -> Self {
         match counts {
             Counts { runs: 0, .. } => Self::Undetermined,
             Counts { runs, failed, not_implemented, .. }
@@ -120,7 +120,7 @@ pub enum PropertyVerdict {
 impl PropertyVerdict {
     /// Computes the verdict from the numbers of runs in which the property held, was not observed
     /// and was violated.
-    pub fn of(held: u64, not_observed: u64, violated: u64) -> Self {
+    pub fn from_counts(held: u64, not_observed: u64, violated: u64) -> Self {
         match (held, not_observed, violated) {
             (_, _, 1..) => Self::Violated,
             (1.., 0, 0) => Self::Held,
@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     fn verdict(runs: u64, failed: u64, errors: u64) -> TestVerdict {
-        TestVerdict::of(Counts { runs, failed, errors, not_implemented: 0 })
+        TestVerdict::from_counts(Counts { runs, failed, errors, not_implemented: 0 })
     }
 
     #[test]
@@ -175,16 +175,16 @@ mod tests {
     fn test_is_marked_unimplemented_only_if_every_run_reports_missing_code() {
         let counts =
             |runs, not_implemented| Counts { runs, failed: runs, not_implemented, errors: 0 };
-        assert_eq!(TestVerdict::of(counts(3, 3)), TestVerdict::NotImplemented);
-        assert_eq!(TestVerdict::of(counts(3, 2)), TestVerdict::Fail);
+        assert_eq!(TestVerdict::from_counts(counts(3, 3)), TestVerdict::NotImplemented);
+        assert_eq!(TestVerdict::from_counts(counts(3, 2)), TestVerdict::Fail);
     }
 
     #[test]
     fn property_holds_only_if_observed_in_every_run() {
-        assert_eq!(PropertyVerdict::of(50, 0, 0), PropertyVerdict::Held);
-        assert_eq!(PropertyVerdict::of(49, 1, 0), PropertyVerdict::HeldInPart);
-        assert_eq!(PropertyVerdict::of(0, 50, 0), PropertyVerdict::NotObserved);
-        assert_eq!(PropertyVerdict::of(0, 0, 0), PropertyVerdict::NotObserved);
-        assert_eq!(PropertyVerdict::of(48, 1, 1), PropertyVerdict::Violated);
+        assert_eq!(PropertyVerdict::from_counts(50, 0, 0), PropertyVerdict::Held);
+        assert_eq!(PropertyVerdict::from_counts(49, 1, 0), PropertyVerdict::HeldInPart);
+        assert_eq!(PropertyVerdict::from_counts(0, 50, 0), PropertyVerdict::NotObserved);
+        assert_eq!(PropertyVerdict::from_counts(0, 0, 0), PropertyVerdict::NotObserved);
+        assert_eq!(PropertyVerdict::from_counts(48, 1, 1), PropertyVerdict::Violated);
     }
 }

@@ -7,7 +7,8 @@ use crate::audits::{
 };
 use crate::fixtures::{disagreement_failure, failed_run, internal_error_run};
 use reports::audit::{
-    AboutBug, Audit, Bug, BugStatus, Detection, Explored, LeftOut, VariantStatus, worths,
+    Audit, Bug, BugDescription, BugStatus, Detection, Explored, LeftOut, VariantStatus,
+    catches_per_test,
 };
 use reports::terminal::Options;
 use reports::{Report, RunOutcome};
@@ -15,7 +16,7 @@ use reports::{Report, RunOutcome};
 #[test]
 fn iteration_catches_a_bug_if_any_test_fails() {
     let report = session_report(2, runs_failing_every(0, 5).chain(runs_failing_every(1, 2)));
-    let detection = Detection::of(report.tests()).expect("iterations");
+    let detection = Detection::from_tests(report.tests()).expect("iterations");
     assert_eq!((detection.iterations, detection.caught), (50, 30), "of 10: 0 2 4 5 6 8");
     assert_eq!(detection.runs_99, Some(6));
     let found_in_s = detection.found_in_s.expect("found");
@@ -27,12 +28,12 @@ fn bug_detection_rate_uses_only_iterations_in_which_every_test_ran() {
     let given_up =
         (0..3).map(|iteration| failed_run(1, iteration, disagreement_failure(iteration)));
     let report = session_report(2, passing_runs(0).chain(given_up));
-    let detection = Detection::of(report.tests()).expect("iterations");
+    let detection = Detection::from_tests(report.tests()).expect("iterations");
     assert_eq!((detection.iterations, detection.caught), (3, 3));
     assert!(detection.rate.low < 0.4, "three iterations say little: {:?}", detection.rate);
     let errors = (0..RUNS_PER_TEST).map(|iteration| internal_error_run(1, iteration));
     let report = session_report(2, passing_runs(0).chain(errors));
-    assert_eq!(Detection::of(report.tests()), None);
+    assert_eq!(Detection::from_tests(report.tests()), None);
 }
 
 #[test]
@@ -59,7 +60,7 @@ fn audit_reports_whether_exploration_found_or_missed_a_bug() {
     let report = session_report(1, passing_runs(0));
     let left = || {
         Bug::judged(
-            AboutBug { explore: true, ..bug_description("x", &report) },
+            BugDescription { explore: true, ..bug_description("x", &report) },
             &report,
             RUNS_PER_TEST,
         )
@@ -80,7 +81,7 @@ fn audit_lists_the_bugs_that_only_one_test_catches() {
         bug_result("one", &session_report(2, runs_failing_every(0, 1).chain(passing_runs(1))));
     let seldom =
         bug_result("seldom", &session_report(2, passing_runs(0).chain(runs_failing_every(1, 50))));
-    let worths = worths(&[both, only_first, seldom], |_| RUNS_PER_TEST);
+    let worths = catches_per_test(&[both, only_first, seldom], |_| RUNS_PER_TEST);
     assert_eq!((worths[0].caught, worths[0].alone.as_slice()), (2, &["one".to_owned()][..]));
     assert_eq!((worths[1].caught, worths[1].alone.len()), (1, 0));
 }

@@ -125,7 +125,7 @@ fn render_report(report: &Report) -> String {
 /// Writes a timeline of `trace` into `folder`, and attaches it to the first failure in `report`.
 fn with_timeline(mut report: Report, trace: &Trace, folder: &Path) -> Report {
     let file: PathBuf = folder.join("run.timeline");
-    fs::write(&file, Timeline::of(trace).to_bytes()).expect("a timeline");
+    fs::write(&file, Timeline::from_trace(trace).to_bytes()).expect("a timeline");
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     let failure = tests.flat_map(|test| &mut test.failures).next().expect("a failure");
     failure.timeline = Some(file.to_string_lossy().into_owned());
@@ -261,7 +261,7 @@ const FAILED_RUN: Run<'static> = Run {
 fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     let page = open_html(
         tools,
-        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(5))),
+        &html::run(&FAILED_RUN, &Timeline::from_trace(&traces::sample_trace(5))),
         Appearance::LAPTOP,
     );
     page.wait_for_timeline(".timeline");
@@ -304,7 +304,7 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
 }
 
 fn timeline_opens_at_the_cited_time(tools: &BrowserTools) {
-    let mut timeline = Timeline::of(&traces::sample_trace(3));
+    let mut timeline = Timeline::from_trace(&traces::sample_trace(3));
     (timeline.end_us, timeline.stalled_us) = (101_000_000, Some(500_000));
     for (failure, cursor_us) in [("no leader", 500_000), ("a vote was lost at 1.25 s", 1_250_000)] {
         timeline.failure = Some(vec![failure.to_owned()]);
@@ -325,7 +325,11 @@ fn timeline_starts_with_the_cited_calls(tools: &BrowserTools) {
     let mut trace = writer.to_trace();
     let failure = Some(vec!["account 1 has a balance of 5".to_owned()]);
     trace.end = Some(End { at_ns: 0, failure });
-    let page = open_html(tools, &html::run(&FAILED_RUN, &Timeline::of(&trace)), Appearance::LAPTOP);
+    let page = open_html(
+        tools,
+        &html::run(&FAILED_RUN, &Timeline::from_trace(&trace)),
+        Appearance::LAPTOP,
+    );
     assert_eq!(page.call_timeline("visible()"), 3);
     assert!(page.text(".tl-story").ends_with("only the calls that contain “account 1”."));
     page.assert_no_problems("cited-calls");
@@ -340,7 +344,7 @@ fn timeline_starts_with_the_cited_calls(tools: &BrowserTools) {
 /// Checks that an arrow's label contains only the message. The trace has an undelivered request,
 /// whose description has an extra prefix and a colon before the message.
 fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
-    let mut timeline = Timeline::of(&traces::sample_trace(3));
+    let mut timeline = Timeline::from_trace(&traces::sample_trace(3));
     timeline.is_sequence = true;
     let page = open_html(tools, &html::run(&FAILED_RUN, &timeline), Appearance::LAPTOP);
     page.wait_for_timeline(".timeline");
@@ -364,7 +368,7 @@ fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
 fn a_timeline_is_used_with_keys_alone(tools: &BrowserTools) {
     let page = open_html(
         tools,
-        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(3))),
+        &html::run(&FAILED_RUN, &Timeline::from_trace(&traces::sample_trace(3))),
         Appearance::LAPTOP,
     );
     page.wait_for_timeline(".timeline");
@@ -389,7 +393,7 @@ fn a_timeline_is_used_with_keys_alone(tools: &BrowserTools) {
 fn logs_are_those_at_the_cursor(tools: &BrowserTools) {
     let page = open_html(
         tools,
-        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(3))),
+        &html::run(&FAILED_RUN, &Timeline::from_trace(&traces::sample_trace(3))),
         Appearance::PHONE,
     );
     let logs_contain = |page: &Page, expected: &str| {
@@ -423,7 +427,7 @@ fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
         fs::write(&file, timeline.to_bytes()).expect("a timeline");
         Some(file.to_string_lossy().into_owned())
     };
-    let story = Timeline::of(&traces::sample_trace(3));
+    let story = Timeline::from_trace(&traces::sample_trace(3));
     let longer = Timeline { end_us: story.end_us * 2, failure: None, ..story.clone() };
     let mut report = flaky_report();
     let test = &mut report.suites[0].tests[2];
@@ -479,7 +483,7 @@ fn a_huge_run_stays_usable(tools: &BrowserTools) {
         replay: "grader replay",
         story: &[],
     };
-    let timeline = Timeline::of(&traces::long_trace(100_000));
+    let timeline = Timeline::from_trace(&traces::long_trace(100_000));
     let html = html::run(&run, &timeline);
     assert!(timeline.events.len() >= 100_000);
     assert!(html.len() < 5 << 20, "{} bytes", html.len());
@@ -555,7 +559,7 @@ fn one_run(tools: &BrowserTools) {
     };
     let page = open_html(
         tools,
-        &html::run(&run, &Timeline::of(&traces::sample_trace(3))),
+        &html::run(&run, &Timeline::from_trace(&traces::sample_trace(3))),
         Appearance::LAPTOP,
     );
     assert_eq!(page.text("h1"), "part2/x, seed 7");

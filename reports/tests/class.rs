@@ -76,7 +76,7 @@ fn compared_gradings() -> Classes {
         };
         build_report(vec![part2_suite(1)], 20, (0..20).map(run), false)
     };
-    Classes::of(&before, &after, 0.05, |was, _| (was.id == "ann").then(|| (runs(0), runs(20))))
+    Classes::between(&before, &after, 0.05, |was, _| (was.id == "ann").then(|| (runs(0), runs(20))))
 }
 
 #[test]
@@ -84,10 +84,10 @@ fn grade_comparison_shows_which_scores_changed_and_why() {
     let options = Options { width: 80, color: false };
     assert!(compared_gradings().regressed());
     let (before, mut after) = (sample_class(), sample_class());
-    assert!(!Classes::of(&before, &after, 0.05, |_, _| None).regressed());
+    assert!(!Classes::between(&before, &after, 0.05, |_, _| None).regressed());
     after.submissions[0] =
         submission_row("ann", 0.0, Status::DoesNotBuild, Some("mismatched types"));
-    assert!(Classes::of(&before, &after, 0.05, |_, _| None).regressed(), "ann does not build");
+    assert!(Classes::between(&before, &after, 0.05, |_, _| None).regressed(), "ann does not build");
     insta::assert_snapshot!(compared_gradings().to_text(options));
 }
 
@@ -108,7 +108,7 @@ fn class_summary_groups_failures_with_the_same_expected_result() {
         let failure = Failure { message, ..disagreement_failure(0) };
         build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, failure)], false)
     };
-    let survey = Survey::of(&class, |row| {
+    let survey = Survey::from_class(&class, |row| {
         Some(failure(if row.id == "ann" { "nobody accepted it" } else { "server 1 has not" }))
     });
     let [common] = &survey.failures[..] else { panic!("{:?}", survey.failures) };

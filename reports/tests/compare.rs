@@ -31,7 +31,7 @@ fn report_with_failures(failures: u64, runs: u64) -> Report {
 }
 
 fn compare(before: &Report, after: &Report) -> Comparison {
-    Comparison::of(before, after, ALPHA)
+    Comparison::between(before, after, ALPHA)
 }
 
 fn first_test_change(before: &Report, after: &Report) -> Change {

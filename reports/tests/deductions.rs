@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use protocol::{Failure, FailureKind};
 use reports::counts::SuiteCounts;
-use reports::score::{Flaky, Scheme, story};
+use reports::score::{Flaky, Scheme, explain_points};
 use reports::{Report, json};
 
 use crate::fixtures::{build_report, failed_run, part2_suite, passed_run, safety_violation};
@@ -39,7 +39,7 @@ fn panic() -> Failure {
 
 fn explain_score(mut report: Report, scheme: &Scheme) -> Vec<String> {
     scheme.mark(&mut report);
-    story(&report)
+    explain_points(&report)
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn results_that_version_1_5_stored_keep_their_points() {
     for (failure, expected) in [(panic(), 20), (violation(), 10)] {
         let report = report_with(&failure, &[TEST_WITHOUT_POINTS], true);
         let as_stored = |json: String| json.replace(",\"deducts_for_failures\":true", "");
-        let counts = as_stored(serde_json::to_string(&SuiteCounts::of(&report)).unwrap());
+        let counts = as_stored(serde_json::to_string(&SuiteCounts::from_report(&report)).unwrap());
         let counts: Vec<SuiteCounts> = serde_json::from_str(&counts).unwrap();
         assert_eq!(Scheme::default().score(&counts).points.to_string(), expected.to_string());
         let report = serde_json::from_str(&as_stored(serde_json::to_string(&report).unwrap()));
@@ -144,7 +144,7 @@ fn missing_runs_of_a_test_without_points_deduct_nothing_but_cause_a_note() {
     let mut report = report_with(&panic(), &[], true);
     report.suites[0].tests[TEST_WITHOUT_POINTS].planned += 1;
     Scheme::default().mark(&mut report);
-    assert_eq!(story(&report)[0], "20 of 20 points");
+    assert_eq!(explain_points(&report)[0], "20 of 20 points");
     assert_eq!(report.remarks().filter(|note| note.text.contains("may be too high")).count(), 1);
 }
 
@@ -156,7 +156,7 @@ fn score_of_only_tests_without_points_says_that_a_failure_costs_points() {
         let scheme = Scheme { skips_deductions, ..Scheme::default() };
         scheme.mark(&mut report);
         scheme.mark(&mut report);
-        assert_eq!(story(&report)[0], "0 of 0 points");
+        assert_eq!(explain_points(&report)[0], "0 of 0 points");
         let notes = report.remarks().filter(|note| note.text.contains("costs as much as"));
         assert_eq!(notes.count(), expected_notes);
     }

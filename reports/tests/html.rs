@@ -306,7 +306,7 @@ fn html_report_of_80_000_runs_is_smaller_than_5_mib() {
 fn html_report_embeds_each_timeline_or_explains_the_read_error() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    std::fs::write(&file, Timeline::of(&traces::sample_trace(3)).to_bytes()).unwrap();
+    std::fs::write(&file, Timeline::from_trace(&traces::sample_trace(3)).to_bytes()).unwrap();
     let mut report = flaky_report();
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     let mut failures = tests.flat_map(|test| &mut test.failures);
@@ -434,7 +434,7 @@ proptest! {
         let page = |text: &str| {
             let story = &[text.to_owned()];
             let run = Run { title: text, outcome: text, passed: false, replay: text, story };
-            element_structure(&html::run(&run, &Timeline::of(&traces::sample_trace(3))))
+            element_structure(&html::run(&run, &Timeline::from_trace(&traces::sample_trace(3))))
         };
         prop_assert_eq!(page(&text), page("harmless"));
     }

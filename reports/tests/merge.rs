@@ -67,7 +67,7 @@ fn shard_report(runs: &[RunOutcome], count: u64, shard: Shard) -> Report {
 /// Writes the part file of `shard` into `folder`, and returns its path. The file contains only the
 /// runs that belong to the shard.
 fn write_part(folder: &Path, shard: Shard, runs: &[RunOutcome], count: u64) -> PathBuf {
-    let path = folder.join(format!("part-{}-of-{}.jsonl", shard.number(), shard.of()));
+    let path = folder.join(format!("part-{}-of-{}.jsonl", shard.number(), shard.total()));
     let writer = PartWriter::create(&path, &part_header(shard), &plan(count)).expect("a file");
     let ids: Vec<String> = part2_suite(TEST_COUNT).tests.into_iter().map(|test| test.id).collect();
     let is_in_shard = |run: &&RunOutcome| {
@@ -78,7 +78,9 @@ fn write_part(folder: &Path, shard: Shard, runs: &[RunOutcome], count: u64) -> P
     for run in &shard_runs {
         writer.add(Line::Run(Box::new(run.clone()))).expect("written");
     }
-    writer.add(Line::End(End::of(&shard_report(&shard_runs, count, shard)))).expect("written");
+    writer
+        .add(Line::End(End::from_report(&shard_report(&shard_runs, count, shard))))
+        .expect("written");
     path
 }
 

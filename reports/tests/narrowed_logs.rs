@@ -93,7 +93,7 @@ fn log_filter_selects_calls_by_phrase_or_thread_name() {
 
 #[test]
 fn timeline_shows_the_calls_of_each_thread_in_a_separate_lane() {
-    let timeline = Timeline::of(&bank_trace());
+    let timeline = Timeline::from_trace(&bank_trace());
     assert_eq!(timeline.names, ["main", "ann", "bob", "bank/deposit"]);
     let calls = timeline.operations.iter().map(|call| (call.client, &*call.text, call.is_blamed));
     assert_eq!(
@@ -116,7 +116,7 @@ fn timeline_reuses_lanes_for_threads_that_do_not_overlap() {
             trace.wait(1).line("", TraceEvent::CallReturn, 0, done, "");
         }
     }
-    let timeline = Timeline::of(&trace.to_trace());
+    let timeline = Timeline::from_trace(&trace.to_trace());
     assert_eq!(timeline.clients, [0, 1, 2]);
     assert_eq!(timeline.operations[4].text, "work() [thread 4]");
     assert!(timeline.operations.windows(3).all(|calls| calls[0].client != calls[2].client));

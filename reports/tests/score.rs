@@ -9,7 +9,7 @@ use reports::counts::SuiteCounts;
 use reports::gradescope::{self, Output, Visibility};
 use reports::html::timelines::Timelines;
 use reports::remarks::{Note, Subject};
-use reports::score::{Flaky, Scheme, Score, story};
+use reports::score::{Flaky, Scheme, Score, explain_points};
 use reports::terminal::Options;
 use reports::visible::without;
 use reports::{Report, RunOutcome, html, json, markdown, terminal};
@@ -36,7 +36,8 @@ fn interrupted_report() -> Report {
 
 #[test]
 fn score_explanation_gives_the_reason_for_missing_points() {
-    let explain = |report: Report, scheme: &Scheme| story(&with_scores(report, scheme)).join("\n");
+    let explain =
+        |report: Report, scheme: &Scheme| explain_points(&with_scores(report, scheme)).join("\n");
     assert_snapshot!(explain(passing_report(), &Scheme::default()), @"30 of 30 points");
     assert_snapshot!(explain(interrupted_report(), &Scheme::default()), @"
     0 of 30 points
@@ -60,13 +61,13 @@ fn score_explanation_gives_the_reason_for_missing_points() {
     0 of 0 points
     1 test passed but is worth 0 points
     ");
-    assert_eq!(story(&passing_report()), [""; 0]);
+    assert_eq!(explain_points(&passing_report()), [""; 0]);
 }
 
 #[test]
 fn terminal_html_markdown_and_gradescope_explain_the_score_identically() {
     let report = with_scores(interrupted_report(), &Scheme::default());
-    let lines = story(&report);
+    let lines = explain_points(&report);
     let options = Options { width: 200, color: false };
     let page = html::render(&report, &Timelines::default()).replace("&#x2f;", "/");
     let page = page.replace("<code>", "`").replace("</code>", "`");
@@ -117,7 +118,7 @@ fn student_report_reveals_nothing_about_hidden_tests() {
     assert_eq!(seen.notes, plain);
     assert_eq!(seen.totals.tests, 2);
     assert_eq!(
-        story(&seen)[0],
+        explain_points(&seen)[0],
         "10 of 20 points for the tests shown (other tests also count toward the grade)"
     );
     assert_eq!(without(&full, |_| false), full);
@@ -132,7 +133,11 @@ fn fractional_points_are_summed_before_rounding() {
     let scheme = Scheme { suites: [("part2".to_owned(), 10.0)].into(), ..Scheme::default() };
     let all = with_scores(passing_report(), &scheme);
     let seen = without(&all, |test| test == "part2/reconcile-long-logs");
-    assert!(story(&seen)[0].starts_with("6.67 of 6.67 points"), "{:?}", story(&seen));
+    assert!(
+        explain_points(&seen)[0].starts_with("6.67 of 6.67 points"),
+        "{:?}",
+        explain_points(&seen)
+    );
     let sum = Score { points: 0.1 + 0.7 + 0.205, of: 1.005 };
     assert_eq!(sum.rounded(), Score { points: 1.01, of: 1.01 });
 }
@@ -156,7 +161,7 @@ proptest! {
     #[ignore = "slow"]
     fn more_passing_runs_never_lower_the_score(passes in 0..8_u64, asked in 1..12_u64) {
         let counts = |passed: u64| {
-            let mut counts = SuiteCounts::of(&passing_report());
+            let mut counts = SuiteCounts::from_report(&passing_report());
             for test in &mut counts[0].tests {
                 (test.planned, test.runs, test.failed) = (8, 8, 8 - passed);
                 let counts = reports::Counts {
@@ -164,7 +169,7 @@ proptest! {
                     failed: 8 - passed,
                     ..Default::default()
                 };
-                test.verdict = reports::TestVerdict::of(counts);
+                test.verdict = reports::TestVerdict::from_counts(counts);
             }
             counts
         };
@@ -182,7 +187,7 @@ fn score_explanation_warns_if_missing_runs_of_a_failed_test_could_have_earned_po
     let run = RunOutcome { failure: Some(protocol::Failure::check("wrong")), ..passed_run(0, 0) };
     let report = build_report(vec![part2_suite(1)], 4, [run], false);
     let warns = |flaky| {
-        let lines = story(&with_scores(report.clone(), &scheme_with_flaky_rule(flaky)));
+        let lines = explain_points(&with_scores(report.clone(), &scheme_with_flaky_rule(flaky)));
         lines.iter().any(|line| line.contains("The score may be too low"))
     };
     let rules = [Flaky::AllOrNothing, Flaky::AtLeast(4), Flaky::AtLeast(3), Flaky::Proportional];

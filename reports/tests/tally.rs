@@ -11,7 +11,7 @@ use crate::fixtures::{
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Verdict};
 use reports::model::Spread;
-use reports::{Aggregate, Noted, Report, RunOutcome, Seed, SourceCheck, TestVerdict};
+use reports::{Aggregate, Report, RunEffect, RunOutcome, Seed, SourceCheck, TestVerdict};
 
 /// Builds the report of a session that has a single test.
 fn single_test_report(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
@@ -79,10 +79,10 @@ fn failure_group_keeps_the_seeds_of_the_earliest_runs() {
 #[test]
 fn recording_a_failed_run_returns_whether_the_failure_is_new() {
     let mut aggregate = Aggregate::new(vec![part2_suite(1)], 50);
-    let noted = |passed, new_failure, is_representative| Noted {
+    let noted = |passed, new_failure, is_representative| RunEffect {
         passed,
         new_failure,
-        told: is_representative,
+        is_example: is_representative,
         overrun: None,
     };
     assert_eq!(aggregate.record(&passed_run(0, 0)), noted(true, false, false));

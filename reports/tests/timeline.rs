@@ -29,7 +29,7 @@ fn events_of_kind(timeline: &Timeline, kind: Kind) -> Vec<(u64, i32, i32, u64, F
 
 #[test]
 fn timeline_records_whether_each_message_was_delivered() {
-    let timeline = Timeline::of(&sample_trace(3));
+    let timeline = Timeline::from_trace(&sample_trace(3));
     let votes = events_of_kind(&timeline, Kind::AskVote);
     let way = |(_, from, to, takes_us, fate, _): &(u64, i32, i32, u64, Fate, &str)| {
         (*from, *to, *takes_us, *fate)
@@ -50,7 +50,7 @@ fn timeline_records_whether_each_message_was_delivered() {
 
 #[test]
 fn timeline_shows_roles_crashes_and_partitions_as_time_spans() {
-    let timeline = Timeline::of(&sample_trace(3));
+    let timeline = Timeline::from_trace(&sample_trace(3));
     let of_1: Vec<_> = timeline.roles.iter().filter(|span| span.server == 1).collect();
     let roles: Vec<_> = of_1.iter().map(|span| (span.role, span.term)).collect();
     assert_eq!(roles, [(RoleName::Follower, 0), (RoleName::Candidate, 1), (RoleName::Leader, 1)]);
@@ -72,7 +72,7 @@ fn timeline_distinguishes_stopped_servers_from_crashed_servers() {
     trace.wait(5).server_event(TraceEvent::Disconnect, 1);
     trace.server_event(TraceEvent::Stop, 1);
     trace.wait(5).step("After the end");
-    let timeline = Timeline::of(&trace.to_trace());
+    let timeline = Timeline::from_trace(&trace.to_trace());
     let away: Vec<_> = timeline
         .absences
         .iter()
@@ -108,7 +108,7 @@ fn logs_after(write_events: impl FnOnce(&mut TraceWriter)) -> Vec<LogState> {
     let mut trace = TraceWriter::default();
     trace.start_servers(3);
     write_events(&mut trace);
-    logs_at_end(&Timeline::of(&trace.to_trace()), 3)
+    logs_at_end(&Timeline::from_trace(&trace.to_trace()), 3)
 }
 
 /// Writes an AppendEntries call from server 0 to server 1, and a successful reply, into `trace`.
@@ -119,7 +119,7 @@ fn write_append(trace: &mut TraceWriter, call: u64, fields: &str) {
 
 #[test]
 fn timeline_reconstructs_raft_logs_from_messages() {
-    let timeline = Timeline::of(&sample_trace(3));
+    let timeline = Timeline::from_trace(&sample_trace(3));
     let [of_0, of_1, of_2] = &logs_at_end(&timeline, 3)[..] else { panic!("three logs") };
     assert_eq!(*of_0, (vec![1], 1, 0, 0), "it has heard of no commit");
     assert_eq!(*of_1, (vec![1, 1], 2, 1, 1), "the second entry has reached nobody");
@@ -187,9 +187,9 @@ fn timeline_omits_raft_logs_if_the_messages_cannot_be_decoded() {
     let mut trace = TraceWriter::default();
     trace.start_servers(3);
     trace.request(0, 1, &format!("to=1 {}", protocol::trace::Text("Push {Packed:[9 bytes]}")));
-    assert!(Timeline::of(&trace.to_trace()).logs.is_some());
+    assert!(Timeline::from_trace(&trace.to_trace()).logs.is_some());
     trace.line("x", TraceEvent::Apply, 1, 0, "index=1 command=a");
-    assert_eq!(Timeline::of(&trace.to_trace()).logs, None);
+    assert_eq!(Timeline::from_trace(&trace.to_trace()).logs, None);
 }
 
 #[test]
@@ -203,13 +203,13 @@ fn timeline_omits_raft_logs_with_huge_indexes() {
         trace.start_servers(3);
         trace.request(0, 1, &format!("to=1 rpc={fields}"));
         trace.answer(1, 1, "rpc=append term=1 success=true next=1");
-        assert_eq!(Timeline::of(&trace.to_trace()).logs, None, "{fields}");
+        assert_eq!(Timeline::from_trace(&trace.to_trace()).logs, None, "{fields}");
     }
 }
 
 #[test]
 fn timeline_records_the_topic_of_each_log_message() {
-    let events = Timeline::of(&sample_trace(3)).events;
+    let events = Timeline::from_trace(&sample_trace(3)).events;
     assert_eq!(events.topics, ["raft::role", "raft::election"]);
     let of_kind = |kind| {
         let place =
@@ -223,17 +223,17 @@ fn timeline_records_the_topic_of_each_log_message() {
 fn timeline_round_trips_through_a_file() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    let timeline = Timeline::of(&sample_trace(5));
+    let timeline = Timeline::from_trace(&sample_trace(5));
     fs::write(&file, timeline.to_bytes()).unwrap();
     assert_eq!(Timeline::read(&file).unwrap(), timeline);
-    assert_eq!(Payload::read(&file).unwrap(), Payload::of(&timeline));
+    assert_eq!(Payload::read(&file).unwrap(), Payload::from_timeline(&timeline));
 }
 
 #[test]
 fn timeline_reader_explains_why_a_file_is_invalid() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    let timeline = Timeline::of(&sample_trace(3));
+    let timeline = Timeline::from_trace(&sample_trace(3));
     let error = |bytes: &[u8]| {
         fs::write(&file, bytes).unwrap();
         Timeline::read(&file).unwrap_err().to_string()
@@ -282,17 +282,17 @@ fn timeline_reader_explains_why_a_file_is_invalid() {
 #[test]
 #[ignore = "slow"]
 fn timeline_of_100_000_events_is_smaller_than_4_mib() {
-    let timeline = Timeline::of(&long_trace(100_000));
+    let timeline = Timeline::from_trace(&long_trace(100_000));
     assert!(timeline.events.len() >= 100_000, "{}", timeline.events.len());
     assert_eq!(timeline.left_out, 0);
-    let bytes = Payload::of(&timeline).as_str().len();
+    let bytes = Payload::from_timeline(&timeline).as_str().len();
     assert!(bytes < 4 << 20, "{bytes} bytes");
 }
 
 #[test]
 #[ignore = "slow"]
 fn timeline_over_the_event_limit_keeps_the_latest_events() {
-    let timeline = Timeline::of(&long_trace(EVENT_CAP + 4_000));
+    let timeline = Timeline::from_trace(&long_trace(EVENT_CAP + 4_000));
     assert_eq!(timeline.events.len(), EVENT_CAP);
     assert!(timeline.left_out >= 4_000 && timeline.start_us > 0);
     let leads = timeline.roles.iter().find(|span| span.role == RoleName::Leader);
@@ -337,7 +337,7 @@ proptest! {
         for event in lines {
             write_event(&mut trace, event);
         }
-        let timeline = Timeline::of(&trace.to_trace());
+        let timeline = Timeline::from_trace(&trace.to_trace());
         let end = timeline.end_us;
         // A span may have zero length only if it starts at the very end of the run.
         let lasts = |from: u64, to: u64| to <= end && (from < to || from == end);

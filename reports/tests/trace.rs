@@ -359,7 +359,7 @@ fn trace_shows_custom_roles_and_collapses_repeated_pings() {
     trace.answer(0, 9, "rpc=other text=Ack ()");
     let trace = trace.to_trace();
     assert_snapshot!(render_unfiltered(&trace, 80));
-    let roles = reports::timeline::Timeline::of(&trace).roles;
+    let roles = reports::timeline::Timeline::from_trace(&trace).roles;
     let named: Vec<_> = roles.iter().map(|span| (span.server, span.from_us, &*span.name)).collect();
     assert_eq!(named, [(0, 0, ""), (1, 0, ""), (1, 900_000, "primary")]);
 }

@@ -120,7 +120,7 @@ impl<S: Gradable> Entry<S> {
             columns: self.columns.clone(),
             path: path.to_string_lossy().into_owned(),
             handed_in: self.handed_in.clone(),
-            score: Score::none_of(of).rounded(),
+            score: Score::zero_out_of(of).rounded(),
             reports: reports_of(&self.id),
             ..Row::new(&self.id)
         }

@@ -11,7 +11,7 @@ use crate::verdict::TestVerdict;
 /// The metadata of a deliberately faulty solution (a bug), which is known before the audit runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct AboutBug {
+pub struct BugDescription {
     /// Name of the lab that the bug belongs to, such as `raft`.
     pub lab: String,
     /// Name of the bug, which is also the name of its folder.
@@ -66,7 +66,7 @@ pub enum BugStatus {
 impl BugStatus {
     /// Returns whether this status is a failure of the audit, because the bug was not caught as
     /// expected.
-    pub fn is_lapse(self) -> bool {
+    pub fn fails_audit(self) -> bool {
         !matches!(self, Self::Caught | Self::Explored | Self::NotExplored)
     }
 }
@@ -113,7 +113,7 @@ pub struct TestDetection {
 pub struct Bug {
     /// The metadata of the bug, which is known before the audit runs.
     #[serde(flatten)]
-    pub about: AboutBug,
+    pub about: BugDescription,
     /// Whether and how the bug was caught.
     pub status: BugStatus,
     /// The reason why the result is missing or incomplete. `None` if there was no problem.
@@ -134,7 +134,7 @@ pub struct Bug {
 
 impl Bug {
     /// Creates the result for a bug that could not be audited for the given `reason`.
-    pub fn broken(about: AboutBug, reason: String) -> Self {
+    pub fn broken(about: BugDescription, reason: String) -> Self {
         Self {
             about,
             status: BugStatus::Broken,
@@ -150,14 +150,14 @@ impl Bug {
 
     /// Creates the result for a bug from `report`, which covers up to `count` iterations of each
     /// suite.
-    pub fn judged(about: AboutBug, report: &Report, count: u64) -> Self {
+    pub fn judged(about: BugDescription, report: &Report, count: u64) -> Self {
         let tests = || report.tests();
         let in_bug_suites = |test: &&TestReport| {
             let suite = test.id.split('/').next().unwrap_or_default();
             about.suites.iter().any(|id| id == suite)
         };
-        let together = Detection::of(tests().filter(in_bug_suites));
-        let intended = Detection::of(tests().filter(|test| about.tests.contains(&test.id)));
+        let together = Detection::from_tests(tests().filter(in_bug_suites));
+        let intended = Detection::from_tests(tests().filter(|test| about.tests.contains(&test.id)));
         let is_implemented = |test: &&TestReport| test.verdict != TestVerdict::NotImplemented;
         let by_suite = report
             .suites
@@ -165,14 +165,14 @@ impl Bug {
             .filter(|suite| suite.tests.iter().any(|test| is_implemented(&test)))
             .map(|suite| SuiteDetection {
                 suite: suite.id.clone(),
-                detection: Detection::of(&suite.tests),
+                detection: Detection::from_tests(&suite.tests),
             })
             .collect();
         let by_test = tests()
             .filter(is_implemented)
             .map(|test| TestDetection {
                 test: test.id.clone(),
-                detection: Detection::of([test]),
+                detection: Detection::from_tests([test]),
                 message: test.failures.first().map(|failure| failure.message.clone()),
             })
             .collect();
@@ -226,7 +226,7 @@ impl Bug {
 
 /// Computes the status of a bug from the results of the suites, without considering an exploration.
 fn status_from_suites(
-    about: &AboutBug,
+    about: &BugDescription,
     count: u64,
     together: Option<Detection>,
     intended: Option<Detection>,

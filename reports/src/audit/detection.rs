@@ -14,7 +14,7 @@ use crate::units::rounded;
 use crate::verdict::TestVerdict;
 
 /// The minimum probability with which the runs must catch a bug for the bug to count as caught.
-pub const SURE: f64 = 0.99;
+pub const MIN_CATCH_PROBABILITY: f64 = 0.99;
 
 /// Statistics on how reliably and how quickly a set of tests catches a bug. An iteration is one run
 /// of each test in the set.
@@ -51,7 +51,7 @@ struct IterationTotals {
 impl Detection {
     /// Computes the detection statistics from the runs of `tests`. Tests that the submission does
     /// not implement are ignored. Returns `None` if no iteration is complete.
-    pub fn of<'a>(tests: impl IntoIterator<Item = &'a TestReport>) -> Option<Self> {
+    pub fn from_tests<'a>(tests: impl IntoIterator<Item = &'a TestReport>) -> Option<Self> {
         let tests: Vec<_> =
             tests.into_iter().filter(|test| test.verdict != TestVerdict::NotImplemented).collect();
         let mut iterations: BTreeMap<u64, IterationTotals> = BTreeMap::new();
@@ -65,14 +65,14 @@ impl Detection {
             iterations.into_values().filter(|totals| totals.run_count == tests.len()).collect();
         let count = complete.len() as u64;
         let caught = complete.iter().filter(|totals| totals.failed).count() as u64;
-        let rate = Rate::of(caught, count)?;
+        let rate = Rate::from_counts(caught, count)?;
         let iteration_s = complete.iter().map(|totals| totals.wall_s).sum::<f64>() / count as f64;
         let fraction = caught as f64 / count as f64;
         Some(Self {
             iterations: count,
             caught,
             rate,
-            runs_99: runs_needed(SURE, fraction),
+            runs_99: runs_needed(MIN_CATCH_PROBABILITY, fraction),
             iteration_s: rounded(iteration_s, 6),
             found_in_s: (caught > 0).then(|| rounded(iteration_s / fraction, 6)),
         })
@@ -88,7 +88,7 @@ impl Detection {
     /// at the lower bound of the failure rate's confidence interval. Further iterations are then
     /// unlikely to change the conclusion.
     pub fn is_settled_in(&self, count: u64) -> bool {
-        runs_needed(SURE, self.rate.low).is_some_and(|runs| runs <= count)
+        runs_needed(MIN_CATCH_PROBABILITY, self.rate.low).is_some_and(|runs| runs <= count)
     }
 }
 
@@ -112,11 +112,11 @@ mod tests {
 
     #[test]
     fn rarer_failures_need_more_runs_to_be_detected() {
-        assert_eq!(runs_needed(SURE, 0.0), None);
-        assert_eq!(runs_needed(SURE, 1.0), Some(1));
-        assert_eq!(runs_needed(SURE, 0.5), Some(7));
-        assert_eq!(runs_needed(SURE, 0.1), Some(44));
-        assert_eq!(runs_needed(SURE, 0.01), Some(459));
+        assert_eq!(runs_needed(MIN_CATCH_PROBABILITY, 0.0), None);
+        assert_eq!(runs_needed(MIN_CATCH_PROBABILITY, 1.0), Some(1));
+        assert_eq!(runs_needed(MIN_CATCH_PROBABILITY, 0.5), Some(7));
+        assert_eq!(runs_needed(MIN_CATCH_PROBABILITY, 0.1), Some(44));
+        assert_eq!(runs_needed(MIN_CATCH_PROBABILITY, 0.01), Some(459));
     }
 
     fn detection(caught: u64, iterations: u64) -> Detection {
@@ -124,8 +124,8 @@ mod tests {
         Detection {
             iterations,
             caught,
-            rate: Rate::of(caught, iterations).expect("some"),
-            runs_99: runs_needed(SURE, fraction),
+            rate: Rate::from_counts(caught, iterations).expect("some"),
+            runs_99: runs_needed(MIN_CATCH_PROBABILITY, fraction),
             iteration_s: 1.0,
             found_in_s: None,
         }
@@ -155,7 +155,7 @@ mod tests {
 
         #[test]
         fn runs_needed_returns_the_minimum_for_99_percent_detection(rate in 1e-6_f64..0.989) {
-            let runs = runs_needed(SURE, rate).expect("some");
+            let runs = runs_needed(MIN_CATCH_PROBABILITY, rate).expect("some");
             let missed = |runs: u64| ((-rate).ln_1p() * runs as f64).exp();
             prop_assert!(missed(runs) <= 0.01 * (1.0 + 1e-9));
             prop_assert!(missed(runs - 1) > 0.01 * (1.0 - 1e-9));

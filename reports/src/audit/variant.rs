@@ -10,7 +10,7 @@ use crate::verdict::TestVerdict;
 /// runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct AboutVariant {
+pub struct VariantDescription {
     /// Name of the lab that the variant belongs to, such as `raft`.
     pub lab: String,
     /// Name of the variant, which is also the name of its folder.
@@ -74,7 +74,7 @@ pub struct Alarm {
 pub struct Variant {
     /// The metadata of the variant, which is known before the audit runs.
     #[serde(flatten)]
-    pub about: AboutVariant,
+    pub about: VariantDescription,
     /// Whether the variant passed all tests.
     pub status: VariantStatus,
     /// The reason why the variant could not be audited. `None` if there was no problem.
@@ -92,14 +92,14 @@ pub struct Variant {
 
 impl Variant {
     /// Creates the result for a variant that could not be audited for the given `reason`.
-    pub fn broken(about: AboutVariant, reason: String) -> Self {
+    pub fn broken(about: VariantDescription, reason: String) -> Self {
         let status = VariantStatus::Broken;
         let reason = Some(reason);
         Self { about, status, reason, runs: 0, errors: 0, alarms: Vec::new(), wall_s: 0.0 }
     }
 
     /// Creates the result for a variant from the `report` of its test runs.
-    pub fn judged(about: AboutVariant, report: &Report) -> Self {
+    pub fn judged(about: VariantDescription, report: &Report) -> Self {
         let mut variant = Self::broken(about, "no test of this variant's lab was run".to_owned());
         let is_applicable = |test: &&crate::model::TestReport| {
             let suite = test.id.split('/').next().unwrap_or_default();

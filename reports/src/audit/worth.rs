@@ -20,7 +20,7 @@ pub struct TestCatches {
 /// Returns, for each test, which of `bugs` the test catches. The tests are in the order in which
 /// they first appear in `bugs`. `count` takes the name of a lab, and returns the number of test
 /// iterations to assume for that lab's bugs.
-pub fn worths(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<TestCatches> {
+pub fn catches_per_test(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<TestCatches> {
     let mut catches: Vec<TestCatches> = Vec::new();
     for test in bugs.iter().flat_map(|bug| &bug.by_test) {
         if !catches.iter().any(|entry| entry.test == test.test) {

@@ -94,7 +94,7 @@ impl Classes {
     /// `alpha` (0 to 1) is the accepted probability that random variation anywhere in the class is
     /// reported as a change. `reports` loads the earlier and the later report of a submission, or
     /// returns `None` if they are unavailable.
-    pub fn of(
+    pub fn between(
         before: &Class,
         after: &Class,
         alpha: f64,
@@ -214,7 +214,7 @@ impl From<&Row> for Grade {
 
 /// Returns the tests whose results differ between two reports of a submission.
 fn changed_tests(before: &Report, after: &Report, alpha: f64) -> Vec<ChangedTest> {
-    let compared = Comparison::of(before, after, alpha).tests.into_iter();
+    let compared = Comparison::between(before, after, alpha).tests.into_iter();
     let changed = compared.filter(|test| test.change != Change::Same);
     changed.map(|test| ChangedTest { test: test.test, change: test.change }).collect()
 }

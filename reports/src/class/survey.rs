@@ -55,7 +55,7 @@ type FailureKey = (FailureKind, Option<Box<str>>, String);
 impl Survey {
     /// Builds the survey by reading the reports of `class` one at a time. `report` loads the report
     /// of a submission, or returns `None` if it cannot be read.
-    pub fn of(class: &Class, report: impl Fn(&Row) -> Option<Report>) -> Self {
+    pub fn from_class(class: &Class, report: impl Fn(&Row) -> Option<Report>) -> Self {
         let (mut tests, mut failures) = (BTreeMap::new(), BTreeMap::new());
         let mut unread = 0;
         for (row, submission) in class.submissions.iter().enumerate() {

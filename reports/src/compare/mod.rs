@@ -193,7 +193,7 @@ impl Compared {
 impl Comparison {
     /// Compares two reports at the significance level `alpha`, which is between 0 and 1. `alpha` is
     /// the accepted probability of reporting random noise as a change.
-    pub fn of(before: &Report, after: &Report, alpha: f64) -> Self {
+    pub fn between(before: &Report, after: &Report, alpha: f64) -> Self {
         let notes = session_differences(before, after);
         let is_same_version = before.tool.long_version() == after.tool.long_version();
         let old_tests: BTreeMap<&str, (&SuiteReport, &TestReport)> = tests_by_id(before).collect();
@@ -353,7 +353,7 @@ fn compare_time_limits(before: &Report, after: &Report) -> Vec<Compared> {
     let to_counts = |group: &IterationReport| {
         let runs = group.ended.max(group.over);
         let counts = verdict::Counts { runs, failed: group.over, ..verdict::Counts::default() };
-        Counts { verdict: TestVerdict::of(counts), runs, failed: group.over }
+        Counts { verdict: TestVerdict::from_counts(counts), runs, failed: group.over }
     };
     let compared = after.iterations.iter().filter_map(|group| {
         let old_group = before.iterations.iter().find(|candidate| candidate.name == group.name)?;

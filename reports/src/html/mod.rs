@@ -129,7 +129,7 @@ fn render_report_page(page: ReportView<'_>, report: &Report) -> String {
 
 /// Renders an HTML page with the timeline and the outcome of a single run.
 pub fn run(run: &Run<'_>, timeline: &Timeline) -> String {
-    let payload = Payload::of(timeline);
+    let payload = Payload::from_timeline(timeline);
     let story = view::sanitize_lines(run.story, view::MAX_DETAIL_LINES);
     let labelled_lines = story.iter().map_while(|line| line.split_once(": "));
     let context: Vec<_> =

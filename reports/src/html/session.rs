@@ -13,7 +13,7 @@ use crate::terminal::run_statistics;
 use crate::units::{clocks, count, duration, plural};
 
 pub(super) fn score_fact(report: &Report) -> Option<(&'static str, String)> {
-    score::story(report).into_iter().next().map(|points| ("score", points))
+    score::explain_points(report).into_iter().next().map(|points| ("score", points))
 }
 
 /// Returns the settings and paths of the session, each with its name.
@@ -38,7 +38,8 @@ pub(super) fn verdict_remarks(report: &Report) -> Vec<Remark> {
     }
     let over_limit = report.iterations.iter().filter(|group| group.over > 0);
     remarks.extend(over_limit.filter_map(|group| time_limit_remark(group, report.clock)));
-    remarks.extend(score::story(report).iter().skip(1).map(|text| Remark::new(false, text)));
+    remarks
+        .extend(score::explain_points(report).iter().skip(1).map(|text| Remark::new(false, text)));
     remarks
 }
 

@@ -388,7 +388,7 @@ fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
         _ if test.runs == 0 => "no run gave a verdict".to_owned(),
         _ => format!("{} of {runs} passed", count(test.passed())),
     };
-    let missing = match test.not_made() {
+    let missing = match test.missing_runs() {
         0 => String::new(),
         number => format!(", {} not completed", plural(number, "planned run")),
     };

@@ -241,7 +241,7 @@ impl TestReport {
 
     /// Returns the number of planned runs that did not finish. Returns 0 for a test that is not
     /// implemented.
-    pub fn not_made(&self) -> u64 {
+    pub fn missing_runs(&self) -> u64 {
         match self.verdict {
             TestVerdict::NotImplemented => 0,
             _ => self.planned.saturating_sub(self.runs + self.errors),
@@ -251,7 +251,7 @@ impl TestReport {
     /// Excuses `runs` of the planned runs, so that they do not lower the score. Does nothing unless
     /// a run has passed, because there is then no evidence that the missing runs would pass.
     pub fn excuse_runs(&mut self, runs: u64) {
-        let runs = if self.scored_as_passed() > 0 { runs.min(self.not_made()) } else { 0 };
+        let runs = if self.scored_as_passed() > 0 { runs.min(self.missing_runs()) } else { 0 };
         self.planned -= runs;
         self.excused_runs += runs;
     }
@@ -261,7 +261,7 @@ impl TestReport {
     pub fn is_passed(&self) -> bool {
         let has_passed = self.verdict == TestVerdict::Pass
             || (self.is_disputed() && self.failed + self.errors == 0);
-        (has_passed && self.not_made() == 0) || self.passes_on_real_clock()
+        (has_passed && self.missing_runs() == 0) || self.passes_on_real_clock()
     }
 
     /// Returns the test's verdict as text for display.

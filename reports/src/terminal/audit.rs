@@ -115,7 +115,7 @@ fn status_style(status: BugStatus) -> TextStyle {
 
 /// Prints the details of each bug that the tests do not catch as expected.
 fn print_uncaught_bugs(page: &mut Page, audit: &Audit) {
-    for bug in audit.lapses() {
+    for bug in audit.missed_bugs() {
         page.blank_line();
         let about = &bug.about;
         page.styled(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));

@@ -36,7 +36,7 @@ fn print_violation(
     exploration: &Exploration,
 ) {
     const INDENT: usize = 3;
-    let case = violation.told();
+    let case = violation.smallest_run();
     let headline = page.painter.paint(TextStyle::Bad, &case.headline());
     let frequency = match violation.runs {
         1 => format!("run {}", count(violation.run + 1)),
@@ -62,7 +62,7 @@ fn print_violation(
         print_last_lines(page, INDENT + 2, &case.failure.details);
     }
     page.blank_line();
-    page.wrapped(INDENT, &violation.shrinking());
+    page.wrapped(INDENT, &violation.describe_shrinking());
     print_last_lines(page, INDENT + 2, &case.history);
     if case.history.is_empty() && case.events == 0 {
         page.wrapped(INDENT + 2, "(the failure occurs without any injected fault)");

@@ -123,7 +123,7 @@ fn aggregate_properties(suite: &SuiteReport) -> Vec<(&str, SuiteProperty<'_>)> {
 
 impl SuiteProperty<'_> {
     fn verdict(&self) -> PropertyVerdict {
-        PropertyVerdict::of(self.held, self.not_observed, self.violated)
+        PropertyVerdict::from_counts(self.held, self.not_observed, self.violated)
     }
 
     fn total_runs(&self) -> u64 {

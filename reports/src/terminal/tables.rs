@@ -155,7 +155,7 @@ fn verdict_headings() -> [Heading; 5] {
 }
 
 fn verdict_cells(test: &TestReport) -> Vec<Cell> {
-    let runs = if test.not_made() > 0 {
+    let runs = if test.missing_runs() > 0 {
         format!("{} of {}", count(test.runs), count(test.planned))
     } else {
         count(test.runs)

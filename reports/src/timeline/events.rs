@@ -341,7 +341,7 @@ fn reply_transit(answer: &Answer) -> Transit {
 fn timeline_kind(event: &EventKind) -> Kind {
     match event {
         EventKind::Step(_) => Kind::Step,
-        EventKind::Driven(_) => Kind::Driven,
+        EventKind::Action(_) => Kind::Driven,
         EventKind::Role(_) | EventKind::NamedRoles(_) => Kind::Role,
         EventKind::Request(request) if request.is_idle => Kind::Idle,
         EventKind::Request(request) => match &request.message {

@@ -31,7 +31,7 @@ impl Payload {
     }
 
     /// Encodes `timeline` for embedding in an HTML page.
-    pub fn of(timeline: &Timeline) -> Self {
+    pub fn from_timeline(timeline: &Timeline) -> Self {
         Self(BASE64_STANDARD.encode(to_gzipped_json(timeline)))
     }
 
@@ -41,7 +41,7 @@ impl Payload {
     ///
     /// Returns an error if the file cannot be read or does not contain a valid timeline.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
-        Timeline::read(path).map(|timeline| Self::of(&timeline))
+        Timeline::read(path).map(|timeline| Self::from_timeline(&timeline))
     }
 }
 

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::to_micros;
 use crate::trace::Trace;
 use crate::trace::model::{
-    Answer, Driven, Event, EventKind, LogIndex, Message, Position, Reply, Request, Server, Term,
+    Answer, Event, EventKind, LogIndex, Message, Position, Reply, Request, Server, Term, TestAction,
 };
 
 /// Maximum number of log entries that are processed for one run. Without a limit, a submission
@@ -234,7 +234,7 @@ impl LogTracker {
     /// Updates the tracked logs with `event`. Returns the server whose log may have changed, or
     /// `None` if the event affects no log.
     fn process_event(&mut self, event: &Event) -> Option<Server> {
-        if let EventKind::Driven(Driven::Start(server)) = event.what {
+        if let EventKind::Action(TestAction::Start(server)) = event.what {
             self.logs.entry(server).or_default().progress = Progress::default();
             return Some(server);
         }

@@ -213,7 +213,7 @@ pub struct NetworkSpan {
 
 impl Timeline {
     /// Builds the timeline of a run from its trace.
-    pub fn of(trace: &Trace) -> Self {
+    pub fn from_trace(trace: &Trace) -> Self {
         let shared_lanes = actor_lanes::share_lanes(trace);
         let trace = shared_lanes.as_ref().unwrap_or(trace);
         let has_actors = !trace.actors.is_empty();
@@ -270,7 +270,7 @@ impl Timeline {
 
     /// Builds the timeline of a history of client operations that was read from a file. The times
     /// in `operations` are line numbers.
-    pub fn of_history(mut operations: Vec<OperationSpan>, failure: Option<&str>) -> Self {
+    pub fn from_history(mut operations: Vec<OperationSpan>, failure: Option<&str>) -> Self {
         for op in &mut operations {
             (op.from_us, op.to_us) = (op.from_us * 1000, op.to_us.map(|line| line * 1000));
             op.text = sanitize_line(&op.text);

@@ -6,7 +6,7 @@ use super::{Absence, AbsenceCause, NetworkSpan, RoleName, RoleSpan, to_micros};
 use crate::plain_text::sanitize_line;
 use crate::trace::Trace;
 use crate::trace::cluster::Cluster;
-use crate::trace::model::{Driven, EventKind, NetworkMode, Role};
+use crate::trace::model::{EventKind, NetworkMode, Role, TestAction};
 use crate::trace::words::format_servers;
 
 /// All time spans of a run: server roles, server downtime and network faults.
@@ -98,17 +98,17 @@ impl Spans {
                         roles.open.get(&server).map(|span| (span.state.0, Some(name.as_str())));
                     roles.set(server, at_us, state);
                 }
-                (EventKind::Driven(driven), _) => {
+                (EventKind::Action(driven), _) => {
                     cluster.apply_action(driven);
                     match driven {
-                        Driven::Start(server) if *server < trace.servers => {
+                        TestAction::Start(server) if *server < trace.servers => {
                             let name = names.get(server).copied();
                             roles.set(*server, at_us, Some(((RoleName::Follower, 0), name)));
                         }
-                        Driven::Crash(server) | Driven::Stop(server) => {
+                        TestAction::Crash(server) | TestAction::Stop(server) => {
                             roles.set(*server, at_us, None);
                         }
-                        Driven::Network { mode, on } => update_modes(&mut modes, *mode, *on),
+                        TestAction::Network { mode, on } => update_modes(&mut modes, *mode, *on),
                         _ => {}
                     }
                     if let Some((server, cause)) = absence_after(&cluster, driven) {
@@ -149,17 +149,17 @@ fn role_span(
 
 /// Returns the server that the test action `driven` affects. If the server is unavailable after the
 /// action, also returns the reason. Returns `None` if the action does not target a single server.
-fn absence_after(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceCause>)> {
-    let (Driven::Start(server)
-    | Driven::Crash(server)
-    | Driven::Stop(server)
-    | Driven::Connect(server)
-    | Driven::Disconnect(server)) = *driven
+fn absence_after(cluster: &Cluster, driven: &TestAction) -> Option<(usize, Option<AbsenceCause>)> {
+    let (TestAction::Start(server)
+    | TestAction::Crash(server)
+    | TestAction::Stop(server)
+    | TestAction::Connect(server)
+    | TestAction::Disconnect(server)) = *driven
     else {
         return None;
     };
     let cause = match driven {
-        Driven::Stop(_) => Some(AbsenceCause::Stopped),
+        TestAction::Stop(_) => Some(AbsenceCause::Stopped),
         _ if !cluster.is_running(server) => Some(AbsenceCause::Crashed),
         _ if !cluster.is_connected(server) => Some(AbsenceCause::Disconnected),
         _ => None,

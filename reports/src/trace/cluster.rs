@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::model::{Driven, Server};
+use super::model::{Server, TestAction};
 
 /// The state of a cluster's servers and network at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,33 +17,33 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Updates the cluster's state for an action of the test.
-    pub(crate) fn apply_action(&mut self, action: &Driven) {
+    pub(crate) fn apply_action(&mut self, action: &TestAction) {
         match action {
-            Driven::Start(server) => {
+            TestAction::Start(server) => {
                 self.running.insert(*server);
                 self.connected.remove(server);
             }
-            Driven::Crash(server) | Driven::Stop(server) => {
+            TestAction::Crash(server) | TestAction::Stop(server) => {
                 self.running.remove(server);
                 self.connected.remove(server);
             }
-            Driven::Connect(server) => {
+            TestAction::Connect(server) => {
                 self.connected.insert(*server);
             }
-            Driven::Disconnect(server) => {
+            TestAction::Disconnect(server) => {
                 self.connected.remove(server);
             }
-            Driven::Cut { from, to } => {
+            TestAction::Cut { from, to } => {
                 self.cut_links.insert((*from, *to));
             }
-            Driven::Mend => self.cut_links.clear(),
-            Driven::Fault { number, begins: true, text } => {
+            TestAction::Mend => self.cut_links.clear(),
+            TestAction::Fault { number, begins: true, text } => {
                 self.faults.insert(*number, text.clone());
             }
-            Driven::Fault { number, .. } => {
+            TestAction::Fault { number, .. } => {
                 self.faults.remove(number);
             }
-            Driven::Network { .. } => {}
+            TestAction::Network { .. } => {}
         }
     }
 
@@ -97,7 +97,7 @@ impl Cluster {
 mod tests {
     use super::*;
 
-    fn cluster_after(actions: &[Driven]) -> Cluster {
+    fn cluster_after(actions: &[TestAction]) -> Cluster {
         let mut cluster = Cluster::default();
         for action in actions {
             cluster.apply_action(action);
@@ -107,7 +107,7 @@ mod tests {
 
     #[test]
     fn server_is_reachable_only_if_connected_and_the_link_is_up() {
-        use Driven::{Connect, Crash, Cut, Mend, Start};
+        use TestAction::{Connect, Crash, Cut, Mend, Start};
         let mut steps = vec![Start(0), Start(1), Connect(0), Connect(1)];
         assert!(cluster_after(&steps).can_reach(0, 1));
         steps.push(Cut { from: 0, to: 1 });
@@ -123,7 +123,7 @@ mod tests {
     fn partition_groups_are_derived_from_cut_links() {
         let cuts = |pairs: &[(usize, usize)]| {
             cluster_after(
-                &pairs.iter().map(|&(from, to)| Driven::Cut { from, to }).collect::<Vec<_>>(),
+                &pairs.iter().map(|&(from, to)| TestAction::Cut { from, to }).collect::<Vec<_>>(),
             )
         };
         let partitioned = cuts(&[(0, 1), (1, 0), (2, 1), (1, 2)]);

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Request, Server, Trace};
+use super::model::{Event, EventKind, Fate, LogIndex, Message, Request, Server, TestAction, Trace};
 use super::narrow::remaining_events;
 use super::select::Selection;
 
@@ -46,7 +46,7 @@ pub(super) enum DigestEntry<'a> {
     },
     /// Actions that the test performs on the cluster at about the same time, and the IDs of the
     /// cluster's clients.
-    TestActions(Vec<&'a Driven>, Range<Server>),
+    TestActions(Vec<&'a TestAction>, Range<Server>),
     /// A period without any displayed events.
     Quiet {
         /// Length of the quiet period, in nanoseconds of simulated time.
@@ -202,10 +202,10 @@ impl<'a> Digest<'a> {
         let event = &self.events[first_index];
         let mut last = first_index;
         let content = match (&event.what, event.server) {
-            (EventKind::Driven(driven), _) => {
+            (EventKind::Action(driven), _) => {
                 let mut actions = vec![driven];
                 last = self.gather(first_index, |_, kind| match kind {
-                    EventKind::Driven(driven) => {
+                    EventKind::Action(driven) => {
                         actions.push(driven);
                         MergeDecision::Merge
                     }
@@ -215,7 +215,7 @@ impl<'a> Digest<'a> {
                 // This entry also shows the state of the cluster after the test's actions. That
                 // state must include simultaneous actions, even if the user's filter hides them.
                 let is_hidden_action = |index: &usize| {
-                    matches!(self.events[*index].what, EventKind::Driven(_))
+                    matches!(self.events[*index].what, EventKind::Action(_))
                         && self.events[*index].at_ns.saturating_sub(event.at_ns)
                             <= GROUPING_WINDOW_NS
                         && !self.is_selected(*index)
@@ -293,7 +293,7 @@ impl<'a> Digest<'a> {
                 }
                 // Stop at a test action, because an event that follows a crash or a cut link must
                 // not be shown before that action.
-                MergeDecision::Skip if matches!(event.what, EventKind::Driven(_)) => break,
+                MergeDecision::Skip if matches!(event.what, EventKind::Action(_)) => break,
                 MergeDecision::Skip => {}
                 MergeDecision::Stop => break,
             }

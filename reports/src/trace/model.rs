@@ -150,7 +150,7 @@ pub enum EventKind {
     /// The test started a new step.
     Step(String),
     /// The test changed the cluster or the network, for example by crashing a server.
-    Driven(Driven),
+    Action(TestAction),
     /// A server changed its role or started to follow a new leader.
     Role(Role),
     /// A server's lab-specific roles, such as `backup`, changed. The string is empty if the server
@@ -220,7 +220,7 @@ impl EventKind {
 
 /// An action that a test performs on the cluster or its network.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Driven {
+pub enum TestAction {
     /// The test starts a server.
     Start(Server),
     /// The test crashes a server.

@@ -11,7 +11,7 @@ use protocol::trace::TraceEvent;
 
 use super::command_origins::rpcs_by_event;
 use super::model::{
-    Answer, Driven, Event, EventKind, Message, Reply, Request, Role, Server, Trace,
+    Answer, Event, EventKind, Message, Reply, Request, Role, Server, TestAction, Trace,
 };
 use super::select::Selection;
 
@@ -163,15 +163,15 @@ fn add_context(trace: &Trace, selection: &Selection, matches: &mut [bool]) {
         *is_match |= match &event.what {
             EventKind::Request(request) => may_move_key(event.server, Some(request.to)),
             EventKind::Answer(answer) => may_move_key(answer.from, event.server),
-            EventKind::Driven(
-                Driven::Start(server)
-                | Driven::Crash(server)
-                | Driven::Stop(server)
-                | Driven::Connect(server)
-                | Driven::Disconnect(server)
-                | Driven::Cut { from: server, .. },
+            EventKind::Action(
+                TestAction::Start(server)
+                | TestAction::Crash(server)
+                | TestAction::Stop(server)
+                | TestAction::Connect(server)
+                | TestAction::Disconnect(server)
+                | TestAction::Cut { from: server, .. },
             ) => is_involved(*server),
-            EventKind::Step(_) | EventKind::Driven(_) => true,
+            EventKind::Step(_) | EventKind::Action(_) => true,
             EventKind::Role(Role::Leader { .. }) | EventKind::NamedRoles(_) => {
                 event.server.is_some_and(is_involved)
             }

@@ -1,7 +1,7 @@
 //! Finds the time at which a Raft run stopped making progress.
 
 use super::cluster::Cluster;
-use super::model::{Driven, EventKind, Server, Trace};
+use super::model::{EventKind, Server, TestAction, Trace};
 
 /// Minimum time without progress for a run to be considered stalled, in nanoseconds. Tests wait
 /// longer than this before they fail.
@@ -33,8 +33,8 @@ impl Trace {
         };
         for event in events() {
             match (&event.what, event.server) {
-                (EventKind::Driven(Driven::Stop(_)), _) => {}
-                (EventKind::Driven(driven), _) => {
+                (EventKind::Action(TestAction::Stop(_)), _) => {}
+                (EventKind::Action(driven), _) => {
                     cluster.apply_action(driven);
                     last_action_ns = event.at_ns;
                 }
@@ -71,8 +71,9 @@ mod tests {
     /// Builds a trace with three connected servers that ends after 12 s. The times in `events` are
     /// in seconds.
     fn trace_with(events: Vec<(u64, Option<Server>, EventKind)>) -> Trace {
-        let starts = (0..3).flat_map(|server| [Driven::Start(server), Driven::Connect(server)]);
-        let all_events = starts.map(|driven| (0, None, EventKind::Driven(driven))).chain(events);
+        let starts =
+            (0..3).flat_map(|server| [TestAction::Start(server), TestAction::Connect(server)]);
+        let all_events = starts.map(|driven| (0, None, EventKind::Action(driven))).chain(events);
         let event = |(s, server, what)| Event { at_ns: s * SECOND_NS, server, what };
         let end = Some(End { at_ns: 12 * SECOND_NS, failure: Some(Vec::new()) });
         Trace { servers: 3, events: all_events.map(event).collect(), end, ..Trace::default() }
@@ -82,7 +83,7 @@ mod tests {
     fn last_progress_time_comes_from_the_slowest_connected_server() {
         let applies =
             |s, server| (s, Some(server), EventKind::Applied { index: s, command: String::new() });
-        let disconnects = |server| (1, None, EventKind::Driven(Driven::Disconnect(server)));
+        let disconnects = |server| (1, None, EventKind::Action(TestAction::Disconnect(server)));
         let applied = || [applies(2, 2), applies(11, 0), applies(11, 1)];
         assert_eq!(trace_with(applied().into()).last_progress_ns(), Some(2 * SECOND_NS));
         let without_the_slow_one = [disconnects(2)].into_iter().chain(applied());
@@ -98,7 +99,7 @@ mod tests {
         let follows = EventKind::Role(Role::Follower { term: 1, leader: Some(1) });
         let trace =
             trace_with(vec![(1, Some(0), follows), (3, Some(0), EventKind::Answer(answer))]);
-        let spans = Timeline::of(&trace).roles.into_iter().filter(|span| span.server == 0);
+        let spans = Timeline::from_trace(&trace).roles.into_iter().filter(|span| span.server == 0);
         let terms: Vec<_> = spans.map(|span| (span.from_us / 1_000_000, span.term)).collect();
         assert_eq!(terms, [(0, 0), (1, 1), (3, 5)]);
     }

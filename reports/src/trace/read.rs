@@ -17,8 +17,8 @@ use protocol::trace::{Accepted, Applied, NetworkMode, ServerName, Step, TraceEve
 use super::actors::ActorTracker;
 use super::cluster::Cluster;
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Lane, Level, Message,
-    Operation, Reply, Request, Role, Server, Trace,
+    Answer, Arrival, CallEnd, Event, EventKind, Failed, Fate, Lane, Level, Message, Operation,
+    Reply, Request, Role, Server, TestAction, Trace,
 };
 use super::pings::PingDetector;
 use super::roles::RoleTracker;
@@ -275,22 +275,22 @@ impl TraceBuilder {
 
     fn record_test_action(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let driven = match event {
-            TraceEvent::Start => Driven::Start(line_server(line)?),
-            TraceEvent::Crash => Driven::Crash(line_server(line)?),
-            TraceEvent::Stop => Driven::Stop(line_server(line)?),
-            TraceEvent::Connect => Driven::Connect(line_server(line)?),
-            TraceEvent::Disconnect => Driven::Disconnect(line_server(line)?),
+            TraceEvent::Start => TestAction::Start(line_server(line)?),
+            TraceEvent::Crash => TestAction::Crash(line_server(line)?),
+            TraceEvent::Stop => TestAction::Stop(line_server(line)?),
+            TraceEvent::Connect => TestAction::Connect(line_server(line)?),
+            TraceEvent::Disconnect => TestAction::Disconnect(line_server(line)?),
             TraceEvent::Cut => {
-                Driven::Cut { from: line_server(line)?, to: line.data.try_into().ok()? }
+                TestAction::Cut { from: line_server(line)?, to: line.data.try_into().ok()? }
             }
-            TraceEvent::Mend => Driven::Mend,
+            TraceEvent::Mend => TestAction::Mend,
             TraceEvent::Fault => {
                 let (number, begins, text) = (line.object, line.data != 0, line.text.clone());
-                Driven::Fault { number, begins, text }
+                TestAction::Fault { number, begins, text }
             }
-            _ => Driven::Network { mode: NetworkMode::of(event)?, on: line.data != 0 },
+            _ => TestAction::Network { mode: NetworkMode::of(event)?, on: line.data != 0 },
         };
-        if let Driven::Start(server) = driven {
+        if let TestAction::Start(server) = driven {
             let Trace { servers, clients, .. } = &mut self.trace;
             // Compute the number of clients from the total, because a client may start before the
             // last server starts.
@@ -308,7 +308,7 @@ impl TraceBuilder {
             self.pings.forget(server);
         }
         self.cluster.apply_action(&driven);
-        self.push(line.ns, None, EventKind::Driven(driven));
+        self.push(line.ns, None, EventKind::Action(driven));
         Some(())
     }
 

@@ -111,7 +111,7 @@ impl Selection {
         let is_selected = |topic| topics.contains(&topic);
         match &event.what {
             EventKind::Step(_) => true,
-            EventKind::Driven(_) => is_selected(Topic::Faults),
+            EventKind::Action(_) => is_selected(Topic::Faults),
             EventKind::Role(_) | EventKind::NamedRoles(_) => is_selected(Topic::Elections),
             EventKind::Request(request) => {
                 let failed = request.fate.has_failed() && !request.is_idle;

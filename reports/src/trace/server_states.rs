@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::cluster::Cluster;
-use super::model::{Driven, EventKind, Role, Server, Trace};
+use super::model::{EventKind, Role, Server, TestAction, Trace};
 use super::words::{self, format_servers};
 use crate::terminal::text::{TextStyle, plain};
 
@@ -82,9 +82,9 @@ impl<'a> ServerStates<'a> {
         let new_events = self.applied_events.min(event_count)..event_count;
         for event in &self.trace.events[new_events] {
             let (server, role) = match (&event.what, event.server) {
-                (EventKind::Driven(driven), _) => {
+                (EventKind::Action(driven), _) => {
                     self.cluster.apply_action(driven);
-                    let Driven::Start(server) = driven else { continue };
+                    let TestAction::Start(server) = driven else { continue };
                     (*server, None)
                 }
                 (EventKind::Role(role), Some(server)) => (server, Some(*role)),

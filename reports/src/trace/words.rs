@@ -9,8 +9,8 @@ use protocol::trace::log::Target;
 
 use super::digest::{DigestEntry, Entry, IdleCounts};
 use super::model::{
-    Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, LogIndex, Message,
-    NetworkMode, Position, Reply, Role, Server,
+    Answer, Arrival, CallEnd, Event, EventKind, Failed, Fate, Level, LogIndex, Message,
+    NetworkMode, Position, Reply, Role, Server, TestAction,
 };
 use super::select::LATE_NS;
 use crate::terminal::text::TextStyle;
@@ -64,7 +64,7 @@ pub(crate) fn describe_event(event: &Event) -> String {
 fn event_label(event: &Event) -> Label {
     let (style, text) = match &event.what {
         EventKind::Step(step) => (TextStyle::Bold, step.clone()),
-        EventKind::Driven(driven) => (TextStyle::Doubtful, describe_actions(&[driven], &(0..0))),
+        EventKind::Action(driven) => (TextStyle::Doubtful, describe_actions(&[driven], &(0..0))),
         EventKind::Role(role) => (role_style(*role), self::describe_role_change(*role)),
         EventKind::NamedRoles(roles) if roles.is_empty() => (TextStyle::Bold, "has no role".into()),
         EventKind::NamedRoles(roles) => (TextStyle::Good, format!("is {}", roles.to_uppercase())),
@@ -316,31 +316,33 @@ fn describe_applies(first: LogIndex, commands: &[&str]) -> String {
 
 /// Describes the test's actions, grouped by kind, for example `crash 1 3, start 1 3`.
 /// The IDs in `clients` are marked as clients.
-fn describe_actions(driven: &[&Driven], clients: &Range<Server>) -> String {
+fn describe_actions(driven: &[&TestAction], clients: &Range<Server>) -> String {
     let name =
         |id: &Server| if clients.contains(id) { format!("client {id}") } else { id.to_string() };
     let mut verbs: Vec<(&str, Vec<String>)> = Vec::new();
     let goes_down = |server| {
-        driven.iter().any(|other| [Driven::Crash(server), Driven::Stop(server)].contains(other))
+        driven
+            .iter()
+            .any(|other| [TestAction::Crash(server), TestAction::Stop(server)].contains(other))
     };
     for action in driven {
         let (verb, object) = match action {
-            Driven::Start(server) => ("start", name(server)),
-            Driven::Crash(server) => ("crash", name(server)),
-            Driven::Connect(server) => ("connect", name(server)),
-            Driven::Stop(server) => ("stop", name(server)),
+            TestAction::Start(server) => ("start", name(server)),
+            TestAction::Crash(server) => ("crash", name(server)),
+            TestAction::Connect(server) => ("connect", name(server)),
+            TestAction::Stop(server) => ("stop", name(server)),
             // Omit the disconnection of a server that also crashes or stops, because the test
             // always disconnects such a server first.
-            Driven::Disconnect(server) if goes_down(*server) => continue,
-            Driven::Disconnect(server) => ("disconnect", name(server)),
-            Driven::Cut { from, to } => (CUT_VERB, format!("{from}→{to}")),
-            Driven::Fault { text, .. } => (text.as_str(), String::new()),
-            Driven::Mend => ("restore all links", String::new()),
-            Driven::Network { mode: NetworkMode::Reliable, on } => {
+            TestAction::Disconnect(server) if goes_down(*server) => continue,
+            TestAction::Disconnect(server) => ("disconnect", name(server)),
+            TestAction::Cut { from, to } => (CUT_VERB, format!("{from}→{to}")),
+            TestAction::Fault { text, .. } => (text.as_str(), String::new()),
+            TestAction::Mend => ("restore all links", String::new()),
+            TestAction::Network { mode: NetworkMode::Reliable, on } => {
                 ("make the network", if *on { "reliable" } else { "unreliable" }.to_owned())
             }
-            Driven::Network { mode, on: true } => ("turn on", mode.name().to_owned()),
-            Driven::Network { mode, on: false } => ("turn off", mode.name().to_owned()),
+            TestAction::Network { mode, on: true } => ("turn on", mode.name().to_owned()),
+            TestAction::Network { mode, on: false } => ("turn off", mode.name().to_owned()),
         };
         match verbs.iter_mut().find(|(other_verb, _)| *other_verb == verb) {
             Some((_, objects)) => objects.push(object),

@@ -4,7 +4,8 @@
 
 use protocol::Clock;
 use reports::audit::{
-    AboutBug, AboutVariant, Audit, Bug, Explored, LeftOut, SCHEMA, Variant, worths,
+    Audit, Bug, BugDescription, Explored, LeftOut, SCHEMA, Variant, VariantDescription,
+    catches_per_test,
 };
 use reports::{Report, RunOutcome, Seed, Tool};
 
@@ -30,9 +31,9 @@ pub(crate) fn passing_runs(test: usize) -> impl Iterator<Item = RunOutcome> {
 }
 
 /// Returns the description of a bug that the first test in `report` is expected to catch.
-pub(crate) fn bug_description(name: &str, report: &Report) -> AboutBug {
+pub(crate) fn bug_description(name: &str, report: &Report) -> BugDescription {
     let test = report.suites[0].tests[0].id.clone();
-    AboutBug {
+    BugDescription {
         lab: "raft".into(),
         name: name.into(),
         title: "Counts votes of an election that is over".into(),
@@ -51,7 +52,7 @@ pub(crate) fn bug_result(name: &str, report: &Report) -> Bug {
 }
 
 pub(crate) fn variant_result(report: &Report, skipped: Vec<LeftOut>) -> Variant {
-    let about = AboutVariant {
+    let about = VariantDescription {
         lab: "raft".into(),
         name: "one-thread".into(),
         title: "One thread does everything".into(),
@@ -100,7 +101,7 @@ pub(crate) fn sample_audit() -> Audit {
         variants_count: RUNS_PER_TEST,
         interrupted: false,
         wall_s: 61.5,
-        tests: worths(&bugs, |_| RUNS_PER_TEST),
+        tests: catches_per_test(&bugs, |_| RUNS_PER_TEST),
         bugs,
         variants: vec![
             variant_result(&session_report(2, passing_runs(0).chain(passing_runs(1))), skipped),
@@ -114,7 +115,7 @@ pub(crate) fn sample_audit() -> Audit {
 pub(crate) fn large_audit() -> Audit {
     let mut audit = sample_audit();
     let bank_bug = |name: &str, runs: Report| {
-        let about = AboutBug { lab: "bank".into(), ..bug_description(name, &runs) };
+        let about = BugDescription { lab: "bank".into(), ..bug_description(name, &runs) };
         (about, runs)
     };
     let (missed, runs) =
@@ -129,7 +130,7 @@ pub(crate) fn large_audit() -> Audit {
     incomplete.about.note = Some("It is slow.".into());
     incomplete.errors = 2;
     audit.variants.push(incomplete);
-    audit.tests = worths(&audit.bugs, |_| RUNS_PER_TEST);
+    audit.tests = catches_per_test(&audit.bugs, |_| RUNS_PER_TEST);
     audit.interrupted = true;
     audit
 }

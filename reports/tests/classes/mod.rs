@@ -93,7 +93,7 @@ pub(crate) fn sample_class() -> Class {
 /// Builds the `Survey` of `class` from sample reports. The student `ann` gets one report, and all
 /// other students get a second report.
 pub(crate) fn sample_survey(class: &Class) -> Survey {
-    Survey::of(class, |row| {
+    Survey::from_class(class, |row| {
         Some(if row.id == "ann" { flaky_report() } else { unsafe_and_slow_report() })
     })
 }

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use regex_lite::{Captures, Regex};
-use reports::trace::model::{Driven, EventKind, Position, Role};
+use reports::trace::model::{EventKind, Position, Role, TestAction};
 
 use crate::evidence::Evidence;
 
@@ -32,10 +32,10 @@ type Rule = fn(&Claim<'_>, Evidence<'_>) -> bool;
 /// `index {index} of term {entry_term}`.
 const RULES: &[(&str, Rule)] = &[
     ("^server {server} (re)?starts", |claim, trace| {
-        trace.has_action(Driven::Start(claim.server() as usize))
+        trace.has_action(TestAction::Start(claim.server() as usize))
     }),
     ("^server {server} crashes", |claim, trace| {
-        trace.has_action(Driven::Crash(claim.server() as usize))
+        trace.has_action(TestAction::Crash(claim.server() as usize))
     }),
     (
         "server {server} requests votes in term {term}, with a log that (is empty|ends with \

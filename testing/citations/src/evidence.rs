@@ -1,7 +1,9 @@
 //! Searches a trace for requests, replies and other events.
 
 use reports::Trace;
-use reports::trace::model::{Answer, Driven, Event, EventKind, Message, Position, Reply, Request};
+use reports::trace::model::{
+    Answer, Event, EventKind, Message, Position, Reply, Request, TestAction,
+};
 
 /// The events of a trace up to a certain time.
 #[derive(Clone, Copy)]
@@ -58,8 +60,8 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns whether the test has performed `action`.
-    pub(crate) fn has_action(self, action: Driven) -> bool {
-        let wanted = EventKind::Driven(action);
+    pub(crate) fn has_action(self, action: TestAction) -> bool {
+        let wanted = EventKind::Action(action);
         self.0.iter().any(|event| event.what == wanted)
     }
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use protocol::{Catalogue, Clock, SuiteInfo};
 use reports::Report;
-use reports::audit::{AboutBug, AboutVariant, Bug, Explored, Variant};
+use reports::audit::{Bug, BugDescription, Explored, Variant, VariantDescription};
 use reports::units::rounded;
 use runner::shares::Shares;
 
@@ -76,7 +76,11 @@ impl EntryAuditor<'_> {
         Ok(finding)
     }
 
-    fn audit_bug(&self, packaged: &PackagedEntry<AboutBug>, task: TaskContext<'_>) -> Result<Bug> {
+    fn audit_bug(
+        &self,
+        packaged: &PackagedEntry<BugDescription>,
+        task: TaskContext<'_>,
+    ) -> Result<Bug> {
         let about = packaged.description.clone();
         let count = self.iteration_count(packaged.lab, self.plan.count);
         let is_settled =
@@ -100,7 +104,7 @@ impl EntryAuditor<'_> {
 
     fn audit_variant(
         &self,
-        packaged: &PackagedEntry<AboutVariant>,
+        packaged: &PackagedEntry<VariantDescription>,
         task: TaskContext<'_>,
     ) -> Result<Variant> {
         let about = packaged.description.clone();
@@ -149,7 +153,7 @@ impl EntryAuditor<'_> {
     /// `None` if the exploration was interrupted.
     pub(crate) fn explore(
         &self,
-        packaged: &PackagedEntry<AboutBug>,
+        packaged: &PackagedEntry<BugDescription>,
         time: Duration,
     ) -> Result<Option<Explored>> {
         let harness = self.environment.build(

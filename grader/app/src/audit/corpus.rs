@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use confine::files::Links;
 use confine::walk;
-use reports::audit::AboutVariant;
+use reports::audit::VariantDescription;
 
 use super::changes::{self, SourceFiles};
 use super::description::EntryDescription;
@@ -149,7 +149,7 @@ impl<A: EntryDescription> Entry<A> {
     pub(crate) fn sources(&self, reference: &Reference) -> Result<SourceFiles> {
         let mut files = reference.sources.clone();
         if let Some(name) = read_base_variant(&self.folder)? {
-            let variant = self.folder.join("../..").join(AboutVariant::FOLDER).join(&name);
+            let variant = self.folder.join("../..").join(VariantDescription::FOLDER).join(&name);
             ensure!(
                 is_valid_name(&name)
                     && variant.is_dir()
@@ -241,7 +241,7 @@ fn is_valid_name(name: &str) -> bool {
 mod tests {
     use std::collections::BTreeMap;
 
-    use reports::audit::AboutBug;
+    use reports::audit::BugDescription;
     use tempfile::TempDir;
 
     use super::*;
@@ -281,14 +281,14 @@ mod tests {
 
     #[test]
     fn every_bug_patch_applies_to_the_current_reference_solution() {
-        let (bugs, wrong) = check_entries::<AboutBug>();
+        let (bugs, wrong) = check_entries::<BugDescription>();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
         assert!(bugs > 0, "there are no bugs in the clone");
     }
 
     #[test]
     fn every_variant_patch_applies_to_the_current_reference_solution() {
-        let (_, wrong) = check_entries::<AboutVariant>();
+        let (_, wrong) = check_entries::<VariantDescription>();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
 
@@ -312,7 +312,7 @@ mod tests {
     /// temporary folder removed from all paths.
     fn errors_for(name: &str, files: &[(&str, &str)]) -> String {
         let (root, toolkit) = toolkit_with_bug(name, files);
-        let (entries, errors) = read::<AboutBug>(&toolkit, Labs::all());
+        let (entries, errors) = read::<BugDescription>(&toolkit, Labs::all());
         assert!(entries.is_empty(), "{entries:?}");
         errors.join("\n").replace(&format!("{}/", root.path().display()), "")
     }
@@ -353,7 +353,7 @@ mod tests {
         fs::write(breakable.join(Manifest::FILE), "").expect("written");
         let errors_with = |bugs: &str| {
             fs::write(breakable.join("src/bugs/mod.rs"), bugs).expect("written");
-            read::<AboutBug>(&toolkit, Labs::all()).1.join("\n")
+            read::<BugDescription>(&toolkit, Labs::all()).1.join("\n")
         };
         assert_eq!(errors_with("(\"known\", Rules)"), "");
         assert!(errors_with("(\"unknown\", Rules)").ends_with(
@@ -367,7 +367,7 @@ mod tests {
         let change = "variant = 'v'\n[[change]]\nfile = 'src/a.rs'\nold = 'v'\nnew = 'b'\n";
         let (root, toolkit) =
             toolkit_with_bug("x", &[("bug.toml", BUG_TOML), ("changes.toml", change)]);
-        let (entries, _) = read::<AboutBug>(&toolkit, Labs::all());
+        let (entries, _) = read::<BugDescription>(&toolkit, Labs::all());
         let apply =
             || entries[0].sources(&Reference::from_sources(vec![("src/a.rs".into(), "a".into())]));
         let message = apply().expect_err("no such variant").to_string();
@@ -391,7 +391,7 @@ mod tests {
             "x",
             &[("bug.toml", BUG_TOML), ("changes.toml", change), ("src/m/n.rs", "n\n")],
         );
-        let (entries, errors) = read::<AboutBug>(&toolkit, Labs::all());
+        let (entries, errors) = read::<BugDescription>(&toolkit, Labs::all());
         assert!(errors.is_empty(), "{errors:?}");
         let files = vec![("src/a.rs".into(), "a\n".into()), ("src/m/n.rs".into(), "m\n".into())];
         let reference = Reference::from_sources(files);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use protocol::hint::Part;
-use reports::audit::{AboutBug, AboutVariant, LeftOut};
+use reports::audit::{BugDescription, LeftOut, VariantDescription};
 use serde::Deserialize;
 
 use crate::lab::Lab;
@@ -63,7 +63,7 @@ struct VariantFile {
     note: Option<String>,
 }
 
-impl EntryDescription for AboutBug {
+impl EntryDescription for BugDescription {
     const FOLDER: &str = "bugs";
     const FILE: &str = "bug.toml";
     const MAY_BE_PACKAGE: bool = false;
@@ -106,7 +106,7 @@ impl EntryDescription for AboutBug {
     }
 }
 
-impl EntryDescription for AboutVariant {
+impl EntryDescription for VariantDescription {
     const FOLDER: &str = "variants";
     const FILE: &str = "variant.toml";
     const MAY_BE_PACKAGE: bool = true;
@@ -162,8 +162,8 @@ mod tests {
         Labs::all().iter().next().expect("a lab")
     }
 
-    fn parse_bug(text: &str) -> Result<AboutBug> {
-        AboutBug::read(raft(), "x", text)
+    fn parse_bug(text: &str) -> Result<BugDescription> {
+        BugDescription::read(raft(), "x", text)
     }
 
     const VALID_BUG_TOML: &str =
@@ -209,7 +209,7 @@ mod tests {
     fn variant_toml_needs_a_reason_for_each_skipped_test() {
         let read = |skip: &str| {
             let text = format!("title = 'T'\ndiffers = 'D'\n[skip]\n{skip}");
-            AboutVariant::read(raft(), "x", &text)
+            VariantDescription::read(raft(), "x", &text)
         };
         let about = read("p2unit = 'closed'\n'part2/t' = 'slow'").expect("good");
         assert_eq!(about.skipped.len(), 2);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Error};
 use protocol::{Catalogue, TestInfo};
-use reports::audit::{AboutBug, AboutVariant};
+use reports::audit::{BugDescription, VariantDescription};
 use tempfile::TempDir;
 use toml::Table;
 
@@ -55,9 +55,9 @@ pub(crate) struct PackagedEntry<A> {
 #[derive(Debug)]
 pub(crate) enum AnyEntry {
     /// A solution with a known fault.
-    Bug(PackagedEntry<AboutBug>),
+    Bug(PackagedEntry<BugDescription>),
     /// A solution that is known to be correct.
-    Variant(PackagedEntry<AboutVariant>),
+    Variant(PackagedEntry<VariantDescription>),
 }
 
 impl<A: EntryDescription> PackagedEntry<A> {
@@ -165,8 +165,8 @@ impl AnyEntry {
     /// may have the same name.
     pub(crate) fn key(&self) -> (&'static str, String) {
         let kind = match self {
-            Self::Bug(_) => AboutBug::FOLDER,
-            Self::Variant(_) => AboutVariant::FOLDER,
+            Self::Bug(_) => BugDescription::FOLDER,
+            Self::Variant(_) => VariantDescription::FOLDER,
         };
         (kind, self.name())
     }
@@ -205,14 +205,14 @@ impl AnyEntry {
     fn check_test_ids(&self, catalogue: &Catalogue) -> Result<()> {
         let (file, suites, tests): (_, Vec<&str>, Vec<&str>) = match self {
             Self::Bug(entry) => {
-                let AboutBug { suites, tests, .. } = &entry.description;
+                let BugDescription { suites, tests, .. } = &entry.description;
                 let suites = suites.iter().map(String::as_str).collect();
-                (AboutBug::FILE, suites, tests.iter().map(String::as_str).collect())
+                (BugDescription::FILE, suites, tests.iter().map(String::as_str).collect())
             }
             Self::Variant(entry) => {
                 let skipped = entry.description.skipped.iter().map(|skipped| skipped.what.as_str());
                 let (tests, suites) = skipped.partition(|id| id.contains('/'));
-                (AboutVariant::FILE, suites, tests)
+                (VariantDescription::FILE, suites, tests)
             }
         };
         let lab_suites = || catalogue.suites.iter().filter(|suite| self.lab().has_suite(suite));
@@ -244,7 +244,7 @@ impl Packages {
     /// # Errors
     /// Returns an error if, for example, an entry is invalid or no entry is selected.
     pub(crate) fn generate(plan: &AuditPlan, toolkit: &Toolkit) -> Result<Self> {
-        let has_corpus = |lab: &Lab| toolkit.lab_folder(lab).join(AboutBug::FOLDER).is_dir();
+        let has_corpus = |lab: &Lab| toolkit.lab_folder(lab).join(BugDescription::FOLDER).is_dir();
         if plan.labs.iter().all(|lab| lab.folder.is_none())
             && !Labs::built_in().iter().any(has_corpus)
         {
@@ -262,9 +262,10 @@ impl Packages {
             None => folder.path().to_owned(),
         };
         let mut errors = Vec::new();
-        let bugs = package_entries::<AboutBug>(plan, toolkit, &references, &output, &mut errors);
+        let bugs =
+            package_entries::<BugDescription>(plan, toolkit, &references, &output, &mut errors);
         let variants =
-            package_entries::<AboutVariant>(plan, toolkit, &references, &output, &mut errors);
+            package_entries::<VariantDescription>(plan, toolkit, &references, &output, &mut errors);
         if let Some((last, others)) = errors.split_last() {
             let details: String =
                 others.iter().flat_map(|message| [message.as_str(), "\n"]).collect();
@@ -362,7 +363,7 @@ fn read_references(
     toolkit: &Toolkit,
 ) -> Result<BTreeMap<&'static str, Reference>> {
     let has_entries = |lab: &Lab| {
-        [AboutBug::FOLDER, AboutVariant::FOLDER].iter().any(|kind| {
+        [BugDescription::FOLDER, VariantDescription::FOLDER].iter().any(|kind| {
             let names = corpus::list_names(&toolkit.lab_folder(lab).join(kind)).unwrap_or_default();
             names.iter().any(|name| plan.is_selected(&format!("{}/{name}", lab.name)))
         })

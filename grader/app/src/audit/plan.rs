@@ -77,7 +77,7 @@ impl AuditPlan {
         let seed = args.batch.seed.or(settings.seed);
         let shard = args.shard.validated_shard(seed)?;
         let shard_file =
-            |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
+            |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.total()).into();
         let world_args = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
         let mut run_environment = RunEnvironment::new(&world_args, &Settings::default());
         // Treat the code as trusted, because the audited solutions contain no student code. This

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use reports::audit::{AboutBug, AboutVariant, Audit, Bug, Variant};
+use reports::audit::{Audit, Bug, BugDescription, Variant, VariantDescription};
 use reports::origins::Origins;
 use reports::terms;
 
@@ -86,12 +86,12 @@ fn wall_times(bugs: &[Bug], variants: &[Variant]) -> impl Iterator<Item = (Entry
     bugs.chain(variants.iter().map(|variant| (variant_key(&variant.about), variant.wall_s)))
 }
 
-fn bug_key(about: &AboutBug) -> EntryKey {
-    (AboutBug::FOLDER, format!("{}/{}", about.lab, about.name))
+fn bug_key(about: &BugDescription) -> EntryKey {
+    (BugDescription::FOLDER, format!("{}/{}", about.lab, about.name))
 }
 
-fn variant_key(about: &AboutVariant) -> EntryKey {
-    (AboutVariant::FOLDER, format!("{}/{}", about.lab, about.name))
+fn variant_key(about: &VariantDescription) -> EntryKey {
+    (VariantDescription::FOLDER, format!("{}/{}", about.lab, about.name))
 }
 
 impl Findings {

@@ -120,7 +120,7 @@ fn build_report(
         variants_count: plan.variants_count,
         interrupted: is_incomplete,
         wall_s: rounded(wall_time.as_secs_f64(), 3),
-        tests: audit::worths(&bugs, |lab| {
+        tests: audit::catches_per_test(&bugs, |lab| {
             let lab = plan.labs.iter().find(|candidate| candidate.name == lab);
             lab.map_or(plan.count, |lab| auditor.iteration_count(lab, plan.count))
         }),
@@ -132,6 +132,7 @@ fn build_report(
 /// Returns the exit code for an audit report. A shard always exits with 0, because the command that
 /// merges the shards decides the verdict.
 fn exit_code(plan: &AuditPlan, report: &Audit) -> u8 {
-    let has_passed = report.lapses().next().is_none() && report.false_alarms().next().is_none();
+    let has_passed =
+        report.missed_bugs().next().is_none() && report.false_alarms().next().is_none();
     if has_passed || plan.is_shard { PASSED } else { AUDIT_FAILED }
 }

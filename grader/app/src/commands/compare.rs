@@ -33,7 +33,7 @@ pub(crate) fn compare_reports(args: CompareArgs, base: &BaseConfig) -> Result<u8
         (comparison.to_text(screen.options()), comparison.to_json(), comparison.regressed())
     } else {
         let (before, after) = (load_report(&args.before, base)?, load_report(&args.after, base)?);
-        let comparison = Comparison::of(&before, &after, alpha);
+        let comparison = Comparison::between(&before, &after, alpha);
         let text = compare::render(&comparison, screen.options());
         (text, comparison.to_json(), comparison.regressed())
     };
@@ -55,5 +55,5 @@ fn compare_classes([before, after]: [&Path; 2], alpha: f64) -> Result<Classes> {
     let read_reports = |old_row: &Row, new_row: &Row| {
         read_report(before, old_row).zip(read_report(after, new_row))
     };
-    Ok(Classes::of(&read_class(before)?, &read_class(after)?, alpha, read_reports))
+    Ok(Classes::between(&read_class(before)?, &read_class(after)?, alpha, read_reports))
 }

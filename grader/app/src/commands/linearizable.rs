@@ -90,7 +90,8 @@ pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
         let run =
             html::Run { title: &name, outcome: &outcome, passed, replay: &replay, story: &details };
         let operations = checked.shown.into_iter().map(operation_span).collect();
-        let timeline = Timeline::of_history(operations, (code == TESTS_FAILED).then_some(&outcome));
+        let timeline =
+            Timeline::from_history(operations, (code == TESTS_FAILED).then_some(&outcome));
         exit::unless_closed(page.write(html::run(&run, &timeline).as_bytes()))?;
     }
     Ok(code)

@@ -64,7 +64,7 @@ fn check_builds(parts: &[PathBuf], outputs: &Outputs) -> Result<()> {
     let failures: Vec<_> = parts.iter().filter_map(|part| FailedBuild::read(part)).collect();
     let Some((part, FailedBuild { message, details })) = failures.first() else { return Ok(()) };
     let failed_shards: BTreeSet<Shard> = failures.iter().map(|(part, _)| part.shard).collect();
-    if failures.len() < parts.len() || failed_shards.len() as u64 != part.shard.of() {
+    if failures.len() < parts.len() || failed_shards.len() as u64 != part.shard.total() {
         let message = format!(
             "shard {} could not test the submission, but not all shards confirm this. A shard file \
              is missing, the shards have different code, or a machine is faulty. Run all shards \

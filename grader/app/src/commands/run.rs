@@ -224,7 +224,7 @@ impl RunCommand<'_> {
     fn with_points(&self, mut report: Report) -> Report {
         report.uses_submitted_tests = self.plan.uses_submitted_tests;
         let has_stopped =
-            self.plan.tests.fail_fast && report.tests().any(|test| test.not_made() > 0);
+            self.plan.tests.fail_fast && report.tests().any(|test| test.missing_runs() > 0);
         if has_stopped && self.plan.scoring.has_point_settings {
             let note = "no points are shown, because points need all runs. To see the points, run \
                         without `--failfast`";

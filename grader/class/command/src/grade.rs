@@ -70,7 +70,7 @@ impl SubmissionGrader<'_> {
                     entry.cause = self.overall_remark(&report);
                     entry.questions = questions::from_report(&job.student_id, &job.digest, &report);
                     entry.dispute_key = stored_keys::dispute(&report);
-                    entry.counts = SuiteCounts::of(&report);
+                    entry.counts = SuiteCounts::from_report(&report);
                     entry.row = entry.row.with_verdicts(&report);
                     entry.row.status =
                         if report.interrupted { Status::OutOfTime } else { Status::Graded };

@@ -484,7 +484,7 @@ pub(crate) fn default_out_folder(class: &Path, shard: Shard) -> PathBuf {
     let name = archive::stem(&name).filter(|_| class.is_file()).unwrap_or(&name);
     let shard_suffix = match shard {
         Shard::ALL => String::new(),
-        _ => format!("-{}-of-{}", shard.number(), shard.of()),
+        _ => format!("-{}-of-{}", shard.number(), shard.total()),
     };
     class.with_file_name(format!("{name}-{DEFAULT_OUT_SUFFIX}{shard_suffix}"))
 }

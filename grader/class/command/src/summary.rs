@@ -177,6 +177,6 @@ pub(crate) fn write(summary: &Class, folders: &ReportFolders, with_html: bool) -
         return Ok(());
     }
     let report = |row: &Row| Report::read(&folders.file(&row.id, JSON_REPORT)).ok();
-    let survey = Survey::of(summary, report);
+    let survey = Survey::from_class(summary, report);
     folders.write_summary(INDEX_PAGE, &html::class::render_in(folders.folder(), summary, &survey))
 }

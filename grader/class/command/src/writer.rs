@@ -86,7 +86,7 @@ impl ReportWriter<'_> {
             tests.for_each(reports::counts::TestCounts::charge_unsafe_runs);
         }
         entry.row = if entry.counts.is_empty() {
-            Row { score: Score::none_of(self.full_score).rounded(), ..row }
+            Row { score: Score::zero_out_of(self.full_score).rounded(), ..row }
         } else {
             row.with_points(&counts, scheme)
         };

@@ -33,7 +33,7 @@ pub struct ClusterArgs {
     /// A shard is a share of the work that runs as a separate job. A final job merges the results
     /// of all shards.
     #[arg(long, value_name = "N", default_value = "8", allow_hyphen_values = true)]
-    #[arg(value_parser = value_parser!(u64).range(1..=Shard::MOST))]
+    #[arg(value_parser = value_parser!(u64).range(1..=Shard::MAX_TOTAL))]
     pub shards: u64,
     /// Folder for the generated files
     ///
@@ -80,7 +80,7 @@ impl ClusterService {
         match self {
             // This is Slurm's default limit. An administrator can raise it.
             Self::Slurm => 1000,
-            Self::Kubernetes => Shard::MOST,
+            Self::Kubernetes => Shard::MAX_TOTAL,
             Self::Github => 256,
             Self::Gitlab => 200,
         }

@@ -129,6 +129,6 @@ fn option_value(words: &[OsString], name: &str) -> Option<PathBuf> {
 
 /// Returns the absolute path of the result file of `shard`. `part` is the value of `--part`.
 pub(crate) fn shard_file(shard: Shard, part: Option<&PathBuf>) -> PathBuf {
-    let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
+    let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.total()).into();
     absolute(&part.cloned().unwrap_or_else(default_name))
 }

@@ -102,7 +102,7 @@ fn violation_outcome(
     let is_out_of_budget = shrunk.is_out_of_budget;
     let mut violation = reporting::violation_report(collector.origin, first);
     reporting::add_shrink_result(collector.origin, &mut violation, shrunk);
-    let reported_run = violation.told();
+    let reported_run = violation.smallest_run();
     let mut failure = reported_run.failure.clone();
     if is_out_of_budget {
         failure.details.push(format!(
@@ -111,7 +111,7 @@ fn violation_outcome(
             DEFAULT_SHRINK_TIME.as_secs()
         ));
     }
-    failure.details.push(violation.shrinking());
+    failure.details.push(violation.describe_shrinking());
     failure.details.extend(reported_run.history.iter().cloned());
     RunOutcome {
         test: TEST_ID.to_owned(),

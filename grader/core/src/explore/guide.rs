@@ -125,7 +125,7 @@ impl<'a> SearchGuide<'a> {
     }
 
     fn add_feedback(&self, run: u64, feedback: RunFeedback) {
-        let local_index = run / self.search.shard.of();
+        let local_index = run / self.search.shard.total();
         self.lock().pending_results.insert(local_index, feedback);
         self.run_finished.notify_all();
     }
@@ -255,7 +255,7 @@ mod tests {
     /// finishes first, and otherwise the oldest.
     fn simulate_search(shard: &str, parallel_runs: usize, latest_first: bool) -> Vec<String> {
         let shard: Shard = shard.parse().expect("a shard");
-        let runs = Some(8 * RUNS_PER_ROUND * shard.of());
+        let runs = Some(8 * RUNS_PER_ROUND * shard.total());
         let search = SearchConfig { max_runs: runs, seed: 7, shard, ..SearchConfig::default() };
         let guide = SearchGuide::new(&search);
         let (mut in_progress, mut scenarios) = (Vec::new(), Vec::new());

@@ -237,7 +237,7 @@ impl ExplorePlan {
             shard: shard.unwrap_or_default(),
         };
         let default_json =
-            |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
+            |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.total()).into();
         let is_shared = shard.is_some() || !args.merge.is_empty();
         let is_own_code = isolation::is_own_code(&source, &args.submission, settings) && !is_shared;
         let requested = args.isolation.isolation.or(settings.isolation).unwrap_or_default();

@@ -85,7 +85,7 @@ impl OtherShards {
             // If no shard is missing, this process executes no runs, so its own version of `grader`
             // does not matter. Expect the version of the first report instead.
             if index == 0 && self.origins.missing().is_empty() {
-                expected.extend(terms::of_the_grader(&part.terms));
+                expected.extend(terms::grader_version_terms(&part.terms));
             }
             terms::check(file, &part.terms, &expected).map_err(exit::unmergeable)?;
         }

@@ -4,7 +4,7 @@ use protocol::trace::stderr::PREFIX;
 use protocol::{Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
-use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
+use reports::{Aggregate, RunEffect, RunOutcome, SourceCheck, TestVerdict};
 use runner::{Ending, RunResult};
 
 use super::Session;
@@ -88,7 +88,7 @@ impl<'a> Collector<'a> {
         session: &Session,
         job: Job,
         run: &FinishedRun,
-    ) -> (RunOutcome, Noted) {
+    ) -> (RunOutcome, RunEffect) {
         let result = &run.result;
         self.test_progress[job.test].finished_runs += 1;
         self.forecast.iter_mut().for_each(|forecast| forecast.record_run(job.test, run));
@@ -129,7 +129,7 @@ impl<'a> Collector<'a> {
             },
         };
         let noted = self.aggregate.record(&outcome);
-        if let Some(file) = outcome.log.as_ref().filter(|_| noted.told) {
+        if let Some(file) = outcome.log.as_ref().filter(|_| noted.is_example) {
             self.logs.save(&test.id, file, result);
         }
         self.append_to_part_file(|| Line::Run(Box::new(outcome.clone())));

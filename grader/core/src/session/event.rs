@@ -3,7 +3,7 @@
 
 use protocol::Figures;
 use reports::units::plural;
-use reports::{Noted, RunOutcome, TestVerdict};
+use reports::{RunEffect, RunOutcome, TestVerdict};
 
 use super::Session;
 use super::queue::Job;
@@ -27,7 +27,7 @@ pub enum Event<'a> {
         outcome: &'a RunOutcome,
         /// What changed in the results when this run was added, for example whether its failure is
         /// new.
-        effect: Noted,
+        effect: RunEffect,
     },
     /// The last run of a test has finished, so the test has a verdict.
     TestDecided {

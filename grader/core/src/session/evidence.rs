@@ -80,7 +80,7 @@ impl EvidenceStore {
             fs::write(log, text)?;
             if self.keeps_timelines {
                 let file = saved.timeline.insert(log.with_extension("timeline"));
-                fs::write(file, Timeline::of(&trace).to_bytes())?;
+                fs::write(file, Timeline::from_trace(&trace).to_bytes())?;
             }
         }
         if let Some(failure) = result.failure().filter(|_| self.keeps_files) {

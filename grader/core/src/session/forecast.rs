@@ -312,7 +312,7 @@ impl<'a> Forecast<'a> {
         let delay = self.meter.read().delay();
         let work = self.planned_work();
         let count = |progress| work.iter().filter(|work| work.progress == progress).count();
-        if delay.is_zero() || report.tests().all(|test| test.not_made() == 0) {
+        if delay.is_zero() || report.tests().all(|test| test.missing_runs() == 0) {
             return;
         }
         let unused_time = if self.has_stopped_for_exploration {
@@ -329,7 +329,7 @@ impl<'a> Forecast<'a> {
             let index = self.tests.iter().position(|cost| cost.id == test.id);
             let priority = index.map(|index| self.session.hang_tracker.priority(index));
             if excused.contains(&test.id.as_str()) {
-                test.excuse_runs(test.not_made().saturating_sub(self.unexcused_runs(index)));
+                test.excuse_runs(test.missing_runs().saturating_sub(self.unexcused_runs(index)));
                 with_excuse += usize::from(test.excused_runs > 0);
             } else if priority != Some(Priority::Hanging) {
                 continue;
@@ -337,7 +337,7 @@ impl<'a> Forecast<'a> {
             // No run has passed, but the rule for flaky tests still allows points.
             let is_open = index.is_some_and(|index| !self.session.hang_tracker.is_lost(index));
             undecided +=
-                usize::from(is_open && test.scored_as_passed() == 0 && test.not_made() > 0);
+                usize::from(is_open && test.scored_as_passed() == 0 && test.missing_runs() > 0);
         }
         // Mention the slow tests and the tests without runs only if time has run out. In an interim
         // report, these tests may still finish.

@@ -40,7 +40,7 @@ impl PartFile {
     /// # Errors
     /// Returns an error if this line or an earlier line could not be written.
     pub fn finish(self, report: &Report) -> Result<()> {
-        self.append(Line::End(End::of(report)));
+        self.append(Line::End(End::from_report(report)));
         self.error.into_inner().map_or(Ok(()), |error| Err(exit::write_failed(error)))
     }
 }

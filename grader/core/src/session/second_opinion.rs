@@ -176,7 +176,7 @@ impl RealClockRunner<'_> {
         // If a test passes on the real clock, the tests with missing runs are rerun too.
         let should_catch_up =
             results.values().any(SecondOpinion::passes) && !self.session.fail_fast;
-        let needs_runs = |test: &TestReport| match test.not_made() {
+        let needs_runs = |test: &TestReport| match test.missing_runs() {
             0 => test.replaced_runs > 0,
             _ => should_catch_up,
         };

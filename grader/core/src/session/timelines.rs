@@ -169,7 +169,7 @@ impl TimelineRecorder<'_> {
         let file =
             folder.join(format!("{}.timeline", run_file_stem(&session.tests[test].id, seed)));
         fs::create_dir_all(folder)
-            .and_then(|()| fs::write(&file, Timeline::of(&trace).to_bytes()))
+            .and_then(|()| fs::write(&file, Timeline::from_trace(&trace).to_bytes()))
             .with_context(|| format!("cannot write `{}`", file.display()))?;
         Ok(Some(file.to_string_lossy().into_owned()))
     }

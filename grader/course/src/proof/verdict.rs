@@ -114,7 +114,7 @@ fn is_passed(test: &TestReport) -> bool {
 
 /// Returns whether all planned runs of `test` are scored as passed.
 fn passed_all_runs(test: &TestReport) -> bool {
-    test.scored_verdict() == TestVerdict::Pass && test.not_made() == 0
+    test.scored_verdict() == TestVerdict::Pass && test.missing_runs() == 0
 }
 
 /// Returns lines of text that describe how `test` failed and how to replay the failure.

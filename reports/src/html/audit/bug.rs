@@ -84,7 +84,7 @@ impl BugView {
             id: element_id(bug),
             name: sanitize_line(&about.name),
             verdict: status_badge(bug.status),
-            is_lapse: bug.status.is_lapse(),
+            is_lapse: bug.status.fails_audit(),
             title: sanitize_line(&about.title),
             status: bug.status.to_string(),
             reason: bug.reason.as_deref().map(sanitize_line),

@@ -50,7 +50,7 @@ fn headline(audit: &Audit) -> String {
 }
 
 fn overall_badge(audit: &Audit) -> Badge {
-    let is_bad = audit.lapses().next().is_some() || audit.false_alarms().next().is_some();
+    let is_bad = audit.missed_bugs().next().is_some() || audit.false_alarms().next().is_some();
     if is_bad {
         Badge::fail("needs attention")
     } else if audit.interrupted {

@@ -199,5 +199,5 @@ fn render_html_page(
     let details: Vec<String> = hint.chain(details.skip(1).cloned()).chain(warnings).collect();
     let passed = result.passed();
     let run = html::Run { title, outcome: &explanation.facts, passed, replay, story: &details };
-    html::run(&run, &Timeline { risk, ..Timeline::of(trace) })
+    html::run(&run, &Timeline { risk, ..Timeline::from_trace(trace) })
 }

@@ -53,7 +53,7 @@ pub(super) fn full_score_of_tests(
     };
     let empty_report =
         Aggregate::new(suites, plan.tests.count).report(&session, Duration::ZERO, false);
-    let full_score = plan.scoring.scheme.score(&SuiteCounts::of(&empty_report)).of;
+    let full_score = plan.scoring.scheme.score(&SuiteCounts::from_report(&empty_report)).of;
     if full_score > 0.0 {
         Ok(full_score)
     } else {

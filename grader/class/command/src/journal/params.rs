@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::terms::{COMPILER, difference, of_the_grader};
+use reports::terms::{COMPILER, difference, grader_version_terms};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::{Result, Stop};
@@ -89,7 +89,7 @@ impl GradingParams {
     fn adopt_grader_of(&mut self, earlier: &Self) {
         self.other_grader = if earlier.schema == self.schema {
             let [earlier_grader, current_grader] =
-                [earlier, self].map(|params| of_the_grader(&params.settings));
+                [earlier, self].map(|params| grader_version_terms(&params.settings));
             // Prefer the version number to a hash, because the version tells the instructor what to
             // install.
             let other_version = earlier_grader
