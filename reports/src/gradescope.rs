@@ -188,7 +188,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
         let number = report.suites.len() + report.overruns().len() + 2;
         tests.push(zero_point_row(row_text, number, visibility));
     }
-    let score = options.scheme.score(&SuiteCounts::of(report)).rounded();
+    let score = options.scheme.score(&SuiteCounts::from_report(report)).rounded();
     let points =
         score_adjustment(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
     let results = Results {
@@ -335,14 +335,14 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     } else {
         totals_lines(report, score)
     };
-    let has_explanation = report.subjects.iter().any(|note| note.subject == Subject::Deadline);
+    let has_explanation = report.notes_about(Subject::Deadline).next().is_some();
     if report.interrupted && !has_explanation {
         lines.push(
             "The grader was interrupted, so some planned runs were not completed.".to_owned(),
         );
     }
     let hidden = |id: &str| (options.visibility)(id) != Visibility::Visible;
-    lines.extend(without(report, hidden).labelled_remarks());
+    lines.extend(without(report, hidden).remarks().map(|remark| remark.labelled()));
     lines.join("\n")
 }
 
@@ -360,7 +360,7 @@ fn totals_lines(report: &Report, score: Score) -> Vec<String> {
         format!("{}: {} of {} points", report.submission.name, score.points, score.of),
         format!("{test_counts}; seed {}", report.seed),
     ];
-    lines.extend(score::story(report).into_iter().skip(1));
+    lines.extend(score::explain_points(report).into_iter().skip(1));
     if totals.flaky > 0 {
         let hint = "A flaky test passed in some runs and failed in others. This means that the \
                     code has a bug that appears only with certain timing.";

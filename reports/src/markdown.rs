@@ -90,7 +90,7 @@ fn heading(report: &Report) -> String {
     let mut text = format!("## {name}: {}\n\n", verdicts.join(", "));
     // The result is ignored, because writing to a `String` cannot fail.
     let _ = writeln!(text, "{}; seed {}.", sanitize_line(&run_statistics(report)), report.seed);
-    for line in score::story(report) {
+    for line in score::explain_points(report) {
         let _ = write!(text, "\n{}\n", escape_markdown(&line));
     }
     if report.interrupted {
@@ -99,7 +99,7 @@ fn heading(report: &Report) -> String {
     for (name, message) in plain_text::describe_overruns(report) {
         let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
     }
-    for remark in report.remarks() {
+    for remark in report.remarks().map(|remark| remark.text) {
         let _ = write!(text, "\nNote: {}\n", code_span(&remark));
     }
     text

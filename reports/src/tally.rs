@@ -22,7 +22,7 @@ use crate::model::{
     Evidence, Report, Seed, SubmissionInfo, SuiteReport, TestReport, Tool, Totals, Warning,
     schema_id,
 };
-use crate::outcome::{Noted, RunOutcome};
+use crate::outcome::{RunEffect, RunOutcome};
 use crate::properties::{PROPERTY_CAP, Properties};
 use crate::remarks::Note;
 use crate::sample::{Column, Sample, micros_to_seconds, seconds_to_micros};
@@ -54,10 +54,8 @@ pub struct Session {
     /// The sandbox protections that apply to the runs.
     pub sandbox: Option<Sandbox>,
     /// Notes about the whole session.
-    pub notes: Vec<String>,
-    /// The subject of each note. See [`Report::subjects`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub subjects: Vec<Note>,
+    #[serde(flatten, with = "crate::remarks::stored")]
+    pub notes: Vec<Note>,
 }
 
 /// Accumulates the outcomes of a session's runs, and builds reports from them.
@@ -113,15 +111,15 @@ impl Aggregate {
     /// # Panics
     ///
     /// Panics if the run's test was not selected or is a source check.
-    pub fn record(&mut self, outcome: &RunOutcome) -> Noted {
+    pub fn record(&mut self, outcome: &RunOutcome) -> RunEffect {
         self.record_sanitized(&outcome.clone().harmless())
     }
 
     /// Adds a finished run like `record`, but expects an `outcome` that is already sanitized.
-    pub(crate) fn record_sanitized(&mut self, outcome: &RunOutcome) -> Noted {
+    pub(crate) fn record_sanitized(&mut self, outcome: &RunOutcome) -> RunEffect {
         let tally = tally_mut(&mut self.tests, &outcome.test);
         let overrun = tally.limit_index.and_then(|index| self.iterations[index].add(outcome));
-        Noted { overrun, ..tally.record(outcome) }
+        RunEffect { overrun, ..tally.record(outcome) }
     }
 
     /// Adds the result of a test that checks the source code.
@@ -199,8 +197,7 @@ impl Aggregate {
             suites,
             iterations: self.iterations.iter().map(IterationTimes::report).collect(),
             sandbox: session.sandbox.clone(),
-            notes: session.notes.iter().map(|note| harmless::line(note)).collect(),
-            subjects: session.subjects.clone(),
+            notes: session.notes.clone(),
             logs: session.logs.as_ref().map(|path| path.to_string_lossy().into_owned()),
         }
     }
@@ -283,7 +280,6 @@ impl Aggregate {
 impl Report {
     /// Adds to the total wall time and CPU time. Use this for runs that the report does not list,
     /// such as the reruns on the real clock that confirm a simulated failure.
-    #[doc(hidden)]
     pub fn add_time(&mut self, wall: Duration, cpu: Duration) {
         let add = |total_s: f64, time: Duration| {
             micros_to_seconds(seconds_to_micros(total_s + time.as_secs_f64()))
@@ -318,7 +314,7 @@ struct TestTally {
     properties: Properties,
     /// For each property, the number of runs that passed although they violated the property.
     passed_violations: BTreeMap<String, u64>,
-    warnings: Distinct,
+    warnings: Distinct<protocol::Warning>,
     /// The iteration number and the seed of the earliest run that produced a warning.
     earliest_warning: Option<(u64, u64)>,
     /// Maps each warning to the iteration number and the replay command of the earliest run that
@@ -343,11 +339,11 @@ struct TestTally {
 }
 
 impl TestTally {
-    fn record(&mut self, outcome: &RunOutcome) -> Noted {
+    fn record(&mut self, outcome: &RunOutcome) -> RunEffect {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.paced_runs += u64::from(record.was_paced);
-            self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
+            self.warnings.add(outcome.iteration, &record.warnings);
             let has_violation = record.watched.iter().any(|watched| watched.violated);
             let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
             let is_replaced = record.is_replacement && !outcome.replay.is_empty();
@@ -361,10 +357,11 @@ impl TestTally {
                 let candidate = (outcome.iteration, outcome.replay.clone());
                 if self.warning_replays.len() < DISTINCT_CAP {
                     self.warning_replays
-                        .entry(shape(&cut(warning)))
+                        .entry(shape(&cut(&warning.message)))
                         .or_insert_with(|| candidate.clone());
                 }
-                if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(warning))) {
+                if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(&warning.message)))
+                {
                     *earliest = candidate.min(earliest.clone());
                 }
             }
@@ -388,7 +385,7 @@ impl TestTally {
         }
         let (group, noted) = match &failure {
             Some(failure) => self.failures.add(outcome, failure),
-            None => (None, Noted::passed()),
+            None => (None, RunEffect::passed()),
         };
         if kind.is_some_and(FailureKind::says_nothing) {
             let cpu_s = outcome.cpu_s.or(outcome.record.as_ref().map(|record| record.cpu_s));
@@ -412,7 +409,7 @@ impl TestTally {
     }
 
     fn verdict(&self) -> TestVerdict {
-        match TestVerdict::of(self.counts) {
+        match TestVerdict::from_counts(self.counts) {
             // An exploration fails if any scenario fails, even if most scenarios do not trigger the
             // bug.
             TestVerdict::Flaky if self.is_exploration => TestVerdict::Fail,
@@ -438,17 +435,16 @@ impl TestTally {
         for failure in failures.iter_mut().filter(|_| !self.is_exploration) {
             crate::replay::add_failure_rate(&mut failure.replay, failure.runs, runs + errors);
         }
-        let warning = |(message, runs): (String, u64)| {
-            let replay =
-                self.warning_replays.get(&shape(&message)).map(|(_, replay)| replay.clone());
-            Warning { message, runs, replay }
+        let warning = |(warning, runs): (protocol::Warning, u64)| {
+            let earliest = self.warning_replays.get(&shape(&warning.message));
+            Warning::new(warning, runs, earliest.map(|(_, replay)| replay.clone()))
         };
         TestReport {
             verdict: self.verdict(),
             runs,
             failed,
             errors,
-            failure_rate: Rate::of(failed, runs),
+            failure_rate: Rate::from_counts(failed, runs),
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
             real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
             replaced_runs: self.replaced_runs,

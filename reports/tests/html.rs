@@ -70,7 +70,7 @@ fn html_report_text_matches_the_snapshot() {
 #[test]
 fn html_report_shows_the_failure_before_the_seed_and_the_notes() {
     let mut report = flaky_report();
-    report.notes.push("a note on the sandbox".to_owned());
+    report.notes.push(crate::fixtures::raw_note("a note on the sandbox"));
     let text = visible_text(&render(&report));
     let (before, after) = text.split_once("Details of the failure").unwrap();
     for fact in [&*report.started.to_string(), "a note on the sandbox"] {
@@ -188,9 +188,8 @@ fn student_page_shows_the_graded_version_below_the_points() {
         reasons: Vec::new(),
     };
     let version = "Graded version: upload <b>.zip";
-    let graded =
-        student::graded_with_version(&heading, Some(version), &flaky_report(), &Timelines::none());
-    for page in [&graded, &student::ungraded_with_version(&heading, Some(version), "error")] {
+    let graded = student::graded(&heading, Some(version), &flaky_report(), &Timelines::none());
+    for page in [&graded, &student::ungraded(&heading, Some(version), "error")] {
         let text = visible_text(page);
         let mut lines = text.lines().skip_while(|line| !line.starts_with("3 of 4 points"));
         assert_eq!(lines.nth(1), Some(version), "{text}");
@@ -307,7 +306,7 @@ fn html_report_of_80_000_runs_is_smaller_than_5_mib() {
 fn html_report_embeds_each_timeline_or_explains_the_read_error() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    std::fs::write(&file, Timeline::of(&traces::sample_trace(3)).to_bytes()).unwrap();
+    std::fs::write(&file, Timeline::from_trace(&traces::sample_trace(3)).to_bytes()).unwrap();
     let mut report = flaky_report();
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     let mut failures = tests.flat_map(|test| &mut test.failures);
@@ -412,7 +411,7 @@ proptest! {
         let with = |text: &str| {
             let mut report = flaky_report();
             report.submission.name = text.to_owned();
-            report.notes.push(text.to_owned());
+            report.notes.push(crate::fixtures::raw_note(text));
             for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
                 text.clone_into(&mut test.id);
                 text.clone_into(&mut test.description);
@@ -435,7 +434,7 @@ proptest! {
         let page = |text: &str| {
             let story = &[text.to_owned()];
             let run = Run { title: text, outcome: text, passed: false, replay: text, story };
-            element_structure(&html::run(&run, &Timeline::of(&traces::sample_trace(3))))
+            element_structure(&html::run(&run, &Timeline::from_trace(&traces::sample_trace(3))))
         };
         prop_assert_eq!(page(&text), page("harmless"));
     }

@@ -11,7 +11,7 @@ use crate::fixtures::{
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Verdict};
 use reports::model::Spread;
-use reports::{Aggregate, Noted, Report, RunOutcome, Seed, SourceCheck, TestVerdict};
+use reports::{Aggregate, Report, RunEffect, RunOutcome, Seed, SourceCheck, TestVerdict};
 
 /// Builds the report of a session that has a single test.
 fn single_test_report(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
@@ -79,10 +79,10 @@ fn failure_group_keeps_the_seeds_of_the_earliest_runs() {
 #[test]
 fn recording_a_failed_run_returns_whether_the_failure_is_new() {
     let mut aggregate = Aggregate::new(vec![part2_suite(1)], 50);
-    let noted = |passed, new_failure, is_representative| Noted {
+    let noted = |passed, new_failure, is_representative| RunEffect {
         passed,
         new_failure,
-        told: is_representative,
+        is_example: is_representative,
         overrun: None,
     };
     assert_eq!(aggregate.record(&passed_run(0, 0)), noted(true, false, false));
@@ -161,7 +161,7 @@ fn median_of_many_runs_is_estimated_from_an_unbiased_sample() {
         run
     }));
     let test = &report.suites[0].tests[0];
-    assert_eq!(test.sampled_runs.len(), reports::sample::SAMPLE_CAP);
+    assert_eq!(test.sampled_runs.len(), reports::SAMPLE_CAP);
     let Spread { min, median, max } = test.rpcs.unwrap();
     assert_eq!((min, max), (0, runs - 1), "exact whatever the sample");
     assert!((9_000..11_000).contains(&median), "{median} is far from the middle");
@@ -190,7 +190,8 @@ fn arbitrary_runs() -> impl Strategy<Value = Vec<RunOutcome>> {
             3 => internal_error_run(test, iteration),
             4 => {
                 let mut run = passed_run(test, iteration);
-                run.record.as_mut().unwrap().warnings = vec![format!("{iteration} threads left")];
+                run.record.as_mut().unwrap().warnings =
+                    vec![format!("{iteration} threads left").into()];
                 run
             }
             5 => {

@@ -9,7 +9,6 @@ use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
 use crate::hint;
 use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
-use crate::unobserved::reason_text;
 use crate::verdict::PropertyVerdict;
 
 /// Maximum number of lines shown from a violation's details or history. The last lines are shown,
@@ -37,7 +36,7 @@ fn print_violation(
     exploration: &Exploration,
 ) {
     const INDENT: usize = 3;
-    let case = violation.told();
+    let case = violation.smallest_run();
     let headline = page.painter.paint(TextStyle::Bad, &case.headline());
     let frequency = match violation.runs {
         1 => format!("run {}", count(violation.run + 1)),
@@ -63,7 +62,7 @@ fn print_violation(
         print_last_lines(page, INDENT + 2, &case.failure.details);
     }
     page.blank_line();
-    page.wrapped(INDENT, &violation.shrinking());
+    page.wrapped(INDENT, &violation.describe_shrinking());
     print_last_lines(page, INDENT + 2, &case.history);
     if case.history.is_empty() && case.events == 0 {
         page.wrapped(INDENT + 2, "(the failure occurs without any injected fault)");
@@ -111,7 +110,7 @@ fn print_properties(page: &mut Page, properties: &[PropertyReport]) {
             PropertyVerdict::NotObserved => {
                 let first_reason = reasons
                     .first()
-                    .map(|reason| format!(": {}", plain(reason_text(&reason.reason))));
+                    .map(|reason| format!(": {}", plain(&reason.reason.to_string())));
                 format!("not checked{}", first_reason.unwrap_or_default())
             }
             PropertyVerdict::Violated => plural(*violated, "run"),
@@ -141,7 +140,7 @@ fn print_warnings(page: &mut Page, warnings: &[Warning]) {
     }
     page.blank_line();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs, replay } in warnings {
+    for Warning { message, runs, replay, .. } in warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
         page.replay_command(2, replay.as_deref());
     }

@@ -13,10 +13,8 @@ use flate2::write::GzEncoder;
 use serde::Deserialize;
 
 use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline};
-// Re-exported for compatibility, because versions before 0.3 have `ReadError` in this module.
-#[doc(hidden)]
-pub use crate::stored::ReadError;
-use crate::stored::StoredFile;
+use crate::old_reports;
+use crate::stored::{ReadError, StoredFile};
 
 /// Maximum decompressed size of a timeline file, in bytes. A timeline with the maximum number of
 /// events and the longest descriptions stays below this limit.
@@ -33,7 +31,7 @@ impl Payload {
     }
 
     /// Encodes `timeline` for embedding in an HTML page.
-    pub fn of(timeline: &Timeline) -> Self {
+    pub fn from_timeline(timeline: &Timeline) -> Self {
         Self(BASE64_STANDARD.encode(to_gzipped_json(timeline)))
     }
 
@@ -43,7 +41,7 @@ impl Payload {
     ///
     /// Returns an error if the file cannot be read or does not contain a valid timeline.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
-        Timeline::read(path).map(|timeline| Self::of(&timeline))
+        Timeline::read(path).map(|timeline| Self::from_timeline(&timeline))
     }
 }
 
@@ -71,7 +69,9 @@ impl Timeline {
                 "the file has the schema {schema:?}, which is not a timeline schema"
             )));
         }
-        let timeline: Self = serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        let mut timeline: Self =
+            serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        old_reports::upgrade_timeline(&mut timeline);
         let problem = timeline
             .events
             .validation_error()

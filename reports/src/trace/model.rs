@@ -45,7 +45,6 @@ pub struct Trace {
     pub stalled_ns: Option<u64>,
     /// The source lines that threads executed, if a diagnostic probe (`protocol::probe`) recorded
     /// them.
-    #[doc(hidden)]
     pub thread_steps: Vec<ThreadStep>,
 }
 
@@ -76,7 +75,6 @@ impl Trace {
     }
 
     /// Returns the names of the replica groups, each with the IDs of its servers.
-    #[doc(hidden)]
     pub fn named_groups(&self) -> Vec<(&str, Vec<Server>)> {
         self.group_by_name(0..self.servers)
     }
@@ -152,7 +150,7 @@ pub enum EventKind {
     /// The test started a new step.
     Step(String),
     /// The test changed the cluster or the network, for example by crashing a server.
-    Driven(Driven),
+    Action(TestAction),
     /// A server changed its role or started to follow a new leader.
     Role(Role),
     /// A server's lab-specific roles, such as `backup`, changed. The string is empty if the server
@@ -222,7 +220,7 @@ impl EventKind {
 
 /// An action that a test performs on the cluster or its network.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Driven {
+pub enum TestAction {
     /// The test starts a server.
     Start(Server),
     /// The test crashes a server.

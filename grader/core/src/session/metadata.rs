@@ -6,7 +6,7 @@ use confine::protection::{Kind, Protection};
 use confine::{Mode, Sandbox, children};
 use jiff::Timestamp;
 use protocol::{Clock, Policy};
-use reports::sandbox::Protection as Reported;
+use reports::Protection as Reported;
 
 use crate::build::Harness;
 use crate::files::absolute;
@@ -110,6 +110,5 @@ pub fn without_runs(path: &Path) -> reports::Session {
         logs: None,
         sandbox: None,
         notes: Vec::new(),
-        subjects: Vec::new(),
     }
 }
