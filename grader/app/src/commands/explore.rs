@@ -296,7 +296,7 @@ fn format_heading(plan: &ExplorePlan, search: &SearchConfig, harness: &Harness) 
         None => ", mixed scheduling policies".to_owned(),
     };
     let runs = search.max_shard_runs().map(|runs| plural(runs, "run"));
-    let time = search.max_time.map(|time| grader_base::duration::format(time));
+    let time = search.max_time.map(grader_base::duration::format);
     let shard = match search.shard {
         Shard::ALL => String::new(),
         shard => format!(", shard {shard}"),

@@ -270,7 +270,7 @@ impl ExplorePlan {
         let SearchConfig { max_runs, max_time, seed, options, policy, keep_going, .. } =
             &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
-        let time = max_time.map(|time| grader_base::duration::format(time));
+        let time = max_time.map(grader_base::duration::format);
         let faults: BTreeSet<String> = options.faults.iter().map(ToString::to_string).collect();
         let mut terms = terms::from([
             ("the grader's version", env!("CARGO_PKG_VERSION").to_owned()),
