@@ -22,9 +22,6 @@ use protocol::{Lead, Limits, Locks};
 use crate::Failure;
 use crate::bookkeeping::Lock;
 use crate::conduct::Conduct;
-#[doc(hidden)]
-#[expect(deprecated, reason = "it keeps its earlier path")]
-pub use crate::deprecated::Watched;
 pub use tally::{PropertyCheck, Tally};
 
 /// A callback that returns the state of all threads, grouped by the submission process that runs
@@ -251,11 +248,6 @@ impl Context {
         self.with_state(|State { tally, .. }| {
             (tally.history, tally.situations) = Default::default();
         });
-    }
-
-    /// Replaces the run's coverage.
-    pub(crate) fn set_coverage(&self, situations: Vec<u32>) {
-        self.with_state(|state| state.tally.situations = situations);
     }
 
     fn with_state<T>(&self, f: impl FnOnce(&mut State) -> T) -> T {

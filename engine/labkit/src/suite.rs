@@ -5,9 +5,6 @@ use labrt::Clock;
 pub use protocol::Weight;
 use scenario::Scenario;
 
-#[doc(hidden)]
-#[expect(deprecated, reason = "it keeps its earlier path")]
-pub use crate::deprecated::Together;
 use crate::{Context, Failure, Limit};
 
 /// A time limit that several suites share, such as "all Raft tests within 10 minutes". Each of

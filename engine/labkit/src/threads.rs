@@ -4,10 +4,6 @@ use std::sync::Arc;
 
 use labrt::thread::{Builder, JoinHandle};
 
-#[doc(hidden)]
-#[expect(deprecated, reason = "it keeps its earlier path")]
-pub use crate::deprecated::at_once;
-
 /// Waits for `thread` to finish, and returns its result. There is no error case, because a panic in
 /// that thread ends the whole run.
 ///

@@ -39,10 +39,6 @@ pub struct RuntimeFailure {
     shows_backtrace: bool,
 }
 
-// `Verdict` is the name of this type in version 0.3 of the API.
-#[doc(hidden)]
-pub use RuntimeFailure as Verdict;
-
 impl RuntimeFailure {
     pub(crate) fn new(kind: VerdictKind, message: impl Into<String>) -> Self {
         let message = message.into();

@@ -173,8 +173,6 @@ impl Model for Kv {
     fn diagnose_violation(history: &History<Self>, wrong_operation: usize) -> Option<Diagnosis> {
         diagnose::diagnose(history, wrong_operation)
     }
-
-    crate::deprecated::earlier_model_names!();
 }
 
 /// Returns `text` in quotation marks. A long string is shortened to its end.

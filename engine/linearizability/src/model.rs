@@ -58,17 +58,16 @@ pub trait Model: Sized {
 
     /// Describes an operation as a noun phrase for logs and violations, such as `append of "b"`.
     /// `answer` is `None` for a call that has not returned. The default is the word `operation`.
-    #[expect(deprecated, reason = "a released model defines only the earlier name")]
     fn describe_operation(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
-        Self::noun(call, answer)
+        let _ = (call, answer);
+        "operation".to_owned()
     }
 
     /// Describes a client's action in the past tense, such as `read x = "a"`. `answer` is `None`
     /// for a call that has not returned. The default is `made the`, followed by
     /// [`describe_operation`](Self::describe_operation).
-    #[expect(deprecated, reason = "a released model defines only the earlier name")]
     fn describe_in_past_tense(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
-        Self::deed(call, answer)
+        format!("made the {}", Self::describe_operation(call, answer))
     }
 
     /// Finds the symptom of `wrong_operation`, the first operation in `history` whose answer is
@@ -77,18 +76,5 @@ pub trait Model: Sized {
     fn diagnose_violation(history: &History<Self>, wrong_operation: usize) -> Option<Diagnosis> {
         let _ = (history, wrong_operation);
         None
-    }
-
-    #[doc(hidden)]
-    #[deprecated = "renamed to `describe_operation`"]
-    fn noun(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
-        let _ = (call, answer);
-        "operation".to_owned()
-    }
-
-    #[doc(hidden)]
-    #[deprecated = "renamed to `describe_in_past_tense`"]
-    fn deed(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
-        format!("made the {}", Self::describe_operation(call, answer))
     }
 }

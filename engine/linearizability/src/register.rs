@@ -123,6 +123,4 @@ impl Model for Register {
             (Action::Cas(from, to), _) => format!("compare-and-set from {from} to {to}"),
         }
     }
-
-    crate::deprecated::earlier_model_names!();
 }

@@ -123,7 +123,7 @@ impl SuiteKind {
 
 /// How much load one run puts on the machine when it uses the real clock. The weight determines how
 /// many runs execute in parallel.
-#[derive(Clone, Copy, Debug, Default, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Weight {
     /// The run sleeps nearly all the time, and tolerates late wake-ups.
     #[serde(rename = "least")]
@@ -135,22 +135,7 @@ pub enum Weight {
     /// The run keeps more than one core busy, so no other run executes at the same time.
     #[serde(rename = "most")]
     Heavy,
-    // The following variants are the names from version 0.3. They are variants instead of
-    // associated constants, because only variants can be imported. Each variant compares equal to
-    // its replacement, and deserializes as the replacement.
-    #[doc(hidden)]
-    #[serde(rename(serialize = "least"), skip_deserializing)]
-    Least,
-    #[doc(hidden)]
-    #[serde(rename(serialize = "usual"), skip_deserializing)]
-    Usual,
-    #[doc(hidden)]
-    #[serde(rename(serialize = "most"), skip_deserializing)]
-    Most,
 }
-
-#[doc(hidden)]
-pub use Weight as Effort;
 
 impl Weight {
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]

@@ -51,9 +51,9 @@ impl Load {
     pub fn of(clock: Clock, effort: Weight) -> Self {
         match (clock, effort) {
             (Clock::Sim, _) => Self::Core,
-            (Clock::Real, Weight::Light | Weight::Least) => Self::Slight,
-            (Clock::Real, Weight::Normal | Weight::Usual) => Self::Light,
-            (Clock::Real, Weight::Heavy | Weight::Most) => Self::Alone,
+            (Clock::Real, Weight::Light) => Self::Slight,
+            (Clock::Real, Weight::Normal) => Self::Light,
+            (Clock::Real, Weight::Heavy) => Self::Alone,
         }
     }
 

@@ -33,7 +33,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
-use confine::walk;
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, Stop};
@@ -170,26 +169,4 @@ pub fn explain(stop: Stop) -> Stop {
 pub fn short_name(hash: Sha256) -> String {
     let digest = hash.finalize();
     format!("{:016x}", u64::from_be_bytes(std::array::from_fn(|index| digest[index])))
-}
-
-/// Marks a cache folder as recently used by updating its modification time. Errors are ignored,
-/// because the worst result is that the folder is removed early and created again.
-#[deprecated = "this does not protect the folder from removal, and `grader` no longer uses it"]
-pub fn touch(folder: &Path) {
-    let _ = holds::mark_used(folder);
-}
-
-/// Removes the folders in `cache_root` that have not been used for a week, including incomplete
-/// folders. Errors during removal are ignored.
-#[deprecated = "`grader` limits the size of its cache instead of the age of the folders"]
-pub fn prune(cache_root: &Path) {
-    const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);
-    for entry in walk::entries(cache_root) {
-        let last_used = entry.path.symlink_metadata().and_then(|metadata| metadata.modified());
-        let is_expired = last_used
-            .is_ok_and(|last_used| last_used.elapsed().is_ok_and(|age| age > MAX_UNUSED_AGE));
-        if is_expired {
-            let _ = fs::remove_dir_all(entry.path);
-        }
-    }
 }

@@ -146,19 +146,6 @@ pub fn advice(output: &str) -> Option<&'static str> {
     ADVICE_BY_PATTERN.iter().find(is_match).map(|(_, advice)| *advice)
 }
 
-/// Returns a machine error if a line in the `output` of a failed build reports that a thread could
-/// not be created. Ignores lines that contain a source location.
-#[deprecated = "this check is unreliable, because a submission can print the same error lines. Use \
-                `check_room` instead"]
-pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
-    let has_location =
-        |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
-    let is_thread_error =
-        |line: &&str| THREAD_ERROR_PATTERNS.iter().any(|pattern| line.contains(pattern));
-    let line = output.into_iter().filter(is_thread_error).find(|line| !has_location(line))?;
-    Some(fault("the build could not start a thread", protocol::harmless::line(line.trim())))
-}
-
 /// Creates an error that blames the machine. The message contains the `action` that failed, the
 /// `reason`, and advice if the problem is a known one.
 pub fn fault(action: impl Display, reason: impl Display) -> Stop {

@@ -31,12 +31,9 @@ pub(crate) fn findings(output: &str) -> Result<Vec<Finding>, ToolError> {
 
 impl Diagnostic {
     /// Converts this diagnostic to a finding. Returns `None` if it has no lint name or no location
-    /// (such as the count of warnings), or if it is about a deprecated toolkit item.
+    /// (such as the count of warnings).
     fn into_finding(self) -> Option<Finding> {
         let Code { code } = self.code.as_ref()?;
-        if code == "deprecated" && mentions_toolkit_item(&self.message) {
-            return None;
-        }
         let span = self.source_span()?;
         let (file, line, column) = (span.file_name.clone(), span.line_start, span.column_start);
         let rule = match code.as_str() {
@@ -61,15 +58,6 @@ impl Diagnostic {
         }
         Some(span)
     }
-}
-
-/// Returns whether the first Rust path in `message` names an item of the toolkit or of a lab's API.
-/// An update of the toolkit may deprecate such an item after the submission was written.
-fn mentions_toolkit_item(message: &str) -> bool {
-    let path = message.split('`').nth(1).unwrap_or_default();
-    path.split_once("::").is_some_and(|(library, _)| {
-        ["contracts", "labapi", "labrpc", "labrt"].contains(&library) || library.ends_with("_api")
-    })
 }
 
 /// Formats a diagnostic on one line, such as `src/lib.rs:3: cannot find value`.
@@ -117,11 +105,6 @@ mod tests {
             warning("dead_code", "function `f` is never used", spans_at(2)),
             warning("clippy::len_zero", "length comparison\nto zero", spans_at(3)),
             warning("deprecated", "use of deprecated function", spans_at(4)),
-            warning(
-                "deprecated",
-                "use of deprecated method `labapi::Instance::<C>::has`",
-                spans_at(5),
-            ),
             diagnostic_line("warning", Value::Null, "4 warnings emitted", json!([])),
         ];
         let expected = [

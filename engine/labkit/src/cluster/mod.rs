@@ -56,9 +56,6 @@ use self::saves::SaveCrash;
 pub use self::servers::{ClusterEvent, Servers, StartContext};
 pub use self::topology::Topology;
 use crate::bookkeeping::Lock;
-#[doc(hidden)]
-#[expect(deprecated, reason = "they keep their earlier paths")]
-pub use crate::deprecated::{Birth, Change, Life, Words};
 use crate::{Context, Result};
 
 /// The ID of a server or a client within its cluster. IDs start at 0.

@@ -76,15 +76,7 @@ pub trait Servers: Sized + Send + Sync + 'static {
     /// or the end of a network fault is reported afterwards. A checker therefore never wrongly
     /// assumes that a server is connected or that the network is reliable.
     fn on_event(&self, event: ClusterEvent) {
-        #[expect(deprecated, reason = "an earlier suite implements only that")]
-        self.changed(event.into());
-    }
-
-    #[doc(hidden)]
-    #[deprecated = "implement `on_event`"]
-    #[allow(deprecated, reason = "both have their earlier names")]
-    fn changed(&self, change: super::Change) {
-        let _ = change;
+        let _ = event;
     }
 }
 

@@ -239,7 +239,7 @@ fn remove_if_current(lock: Option<&File>, path: &Path) {
 }
 
 /// Records the time of the last use as the modification time of `entry`.
-pub(super) fn mark_used(entry: &Path) -> io::Result<()> {
+fn mark_used(entry: &Path) -> io::Result<()> {
     File::open(entry)?.set_modified(SystemTime::now())
 }
 
