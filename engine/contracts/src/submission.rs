@@ -2,11 +2,10 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use labapi::{Contract, Env, Object};
 
-use crate::bank::{self, Answer, Bank, BankError, Call};
+use crate::bank::{self, Bank};
 use crate::kv::{self, KvClient, KvServer};
 #[cfg(feature = "mapreduce")]
 pub use crate::mapreduce::process::MapReduce;
@@ -14,58 +13,9 @@ pub use crate::mapreduce::process::MapReduce;
 use crate::mapreduce::{self, Application, Coordinator, Worker};
 use crate::raft::{self, Config, Raft, RaftInternals, Snapshots, State};
 pub use crate::raft::{Process, RaftInstance};
-use crate::weather::{self, Aggregator, AggregatorHost, Aggregators, GetWeatherData, Solution};
+use crate::weather::{self, Aggregator, Aggregators};
 
-/// A bank that a submission created, together with the process that hosts the bank.
-#[derive(Clone)]
-pub struct BankInstance {
-    /// The submission's implementation of the bank.
-    pub bank: Arc<dyn Bank>,
-    /// The process that hosts the bank, or `None` if the bank runs in the test's process.
-    pub process: Option<Arc<dyn BankProcess>>,
-}
-
-/// Supports code written for earlier releases, in which [`Submission::make_bank`] returned the bank
-/// itself.
-impl std::ops::Deref for BankInstance {
-    type Target = Arc<dyn Bank>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.bank
-    }
-}
-
-/// Interface for sending requests to the process that hosts a bank. This trait exists only for code
-/// written against earlier releases.
-pub trait BankProcess: Send + Sync {
-    /// Performs `call` on the bank. Returns the result and the number of lines that were logged
-    /// during the call. The line count is `None` if it is unknown.
-    fn listen_to(&self, call: Call) -> (Result<Answer, BankError>, Option<u64>);
-
-    /// Performs `call`, and pauses it at the scheduling point with index `point` (counted from 0)
-    /// until [`resume`](Self::resume) is called.
-    ///
-    /// Returns the result of the call. If pausing is not supported, returns `None` and does not
-    /// perform the call.
-    fn pause(&self, call: Call, point: u64) -> Option<Result<Answer, BankError>>;
-
-    /// Describes the location at which a call is paused. Returns `None` if no call is paused.
-    fn paused_at(&self) -> Option<String>;
-
-    /// Resumes the paused call.
-    fn resume(&self);
-}
-
-type HostAggregator =
-    Arc<dyn Fn(Solution, usize, Duration, GetWeatherData) -> Arc<dyn AggregatorHost> + Send + Sync>;
-/// How a submission's weather aggregators are run: in this process or in another process.
-#[derive(Clone)]
-enum WeatherHosting {
-    InProcess(Aggregators),
-    Remote(HostAggregator),
-}
-
-type MakeBank = Arc<dyn Fn() -> BankInstance + Send + Sync>;
+type MakeBank = Arc<dyn Fn() -> Arc<dyn Bank> + Send + Sync>;
 
 /// A submission's name and the contracts that it implements. If the submission does not implement a
 /// contract, the suites of that contract are reported as not implemented.
@@ -76,7 +26,7 @@ pub struct Submission {
     base: labapi::Submission,
     raft: Option<raft::object::Make>,
     raft_internals: Option<raft::object::Build>,
-    weather: Option<WeatherHosting>,
+    weather: Option<Aggregators>,
     bank: Option<MakeBank>,
     #[cfg(feature = "mapreduce")]
     mapreduce: Option<MapReduce>,
@@ -199,39 +149,14 @@ impl Submission {
     /// channels and no lock, and the aggregator `mutex` uses locks.
     #[must_use]
     pub fn weather(mut self, channels: Aggregator, mutex: Aggregator) -> Self {
-        self.weather = Some(WeatherHosting::InProcess(Aggregators { channels, mutex }));
-        self
-    }
-
-    /// Registers a function that starts a weather aggregator in another process.
-    ///
-    /// The arguments of `host` are the solution to run (channels or mutex), the number of stations,
-    /// the averaging period, and the function that queries a station.
-    #[must_use]
-    pub fn weather_from(
-        mut self,
-        host: impl Fn(Solution, usize, Duration, GetWeatherData) -> Arc<dyn AggregatorHost>
-        + Send
-        + Sync
-        + 'static,
-    ) -> Self {
-        self.weather = Some(WeatherHosting::Remote(Arc::new(host)));
+        self.weather = Some(Aggregators { channels, mutex });
         self
     }
 
     /// Registers `B` as the bank implementation (suite `bank`).
     #[must_use]
     pub fn bank<B: Bank>(mut self) -> Self {
-        let make = || BankInstance { bank: Arc::new(B::new()), process: None };
-        self.bank = Some(Arc::new(make));
-        self
-    }
-
-    /// Registers a function that creates banks. Use this method for banks that run in another
-    /// process.
-    #[must_use]
-    pub fn bank_from(mut self, make: impl Fn() -> BankInstance + Send + Sync + 'static) -> Self {
-        self.bank = Some(Arc::new(make));
+        self.bank = Some(Arc::new(|| Arc::new(B::new())));
         self
     }
 
@@ -258,57 +183,6 @@ impl Submission {
         self.base.name()
     }
 
-    /// Returns whether a Raft implementation was registered, for example with [`raft`](Self::raft).
-    pub fn has_raft(&self) -> bool {
-        self.raft.is_some()
-    }
-
-    /// Returns whether Raft's internals were exposed, for example with
-    /// [`raft_internals`](Self::raft_internals).
-    pub fn has_raft_internals(&self) -> bool {
-        self.raft_internals.is_some()
-    }
-
-    /// Returns whether weather aggregators were registered with [`weather`](Self::weather) or
-    /// [`weather_from`](Self::weather_from).
-    pub fn has_weather(&self) -> bool {
-        self.weather.is_some()
-    }
-
-    /// Starts an aggregator in another process by calling the function that was passed to
-    /// [`weather_from`](Self::weather_from). Returns `None` if no such function was registered.
-    pub fn host_aggregator(
-        &self,
-        solution: Solution,
-        k: usize,
-        period: Duration,
-        get_weather_data: GetWeatherData,
-    ) -> Option<Arc<dyn AggregatorHost>> {
-        match self.weather.as_ref()? {
-            WeatherHosting::InProcess(_) => None,
-            WeatherHosting::Remote(host) => Some(host(solution, k, period, get_weather_data)),
-        }
-    }
-
-    /// Returns the submission's weather aggregators, or `None` if it has no aggregators that run in
-    /// this process.
-    pub fn aggregators(&self) -> Option<Aggregators> {
-        match self.weather.as_ref()? {
-            WeatherHosting::InProcess(aggregators) => Some(*aggregators),
-            WeatherHosting::Remote(_) => None,
-        }
-    }
-
-    /// Returns whether a bank was registered, for example with [`bank`](Self::bank).
-    pub fn has_bank(&self) -> bool {
-        self.bank.is_some()
-    }
-
-    /// Creates a bank without accounts. Returns `None` if the submission has no bank.
-    pub fn make_bank(&self) -> Option<BankInstance> {
-        Some((self.bank.as_ref()?)())
-    }
-
     /// Returns the submission's MapReduce implementation, or `None` if none was registered.
     #[cfg(feature = "mapreduce")]
     pub fn map_reduce(&self) -> Option<MapReduce> {
@@ -325,12 +199,6 @@ impl Submission {
     pub fn make_raft(&self, config: Config) -> Option<RaftInstance> {
         Some((self.raft.as_ref()?)(config))
     }
-
-    /// Builds a Raft server in the given `state` for a unit test. Returns `None` if the submission
-    /// does not expose Raft's internals.
-    pub fn build_raft(&self, state: State) -> Option<Box<dyn RaftInternals>> {
-        Some((self.raft_internals.as_ref()?)(state))
-    }
 }
 
 impl From<Submission> for labapi::Submission {
@@ -342,23 +210,17 @@ impl From<Submission> for labapi::Submission {
         if let Some(build) = submission.raft_internals {
             converted = raft::object::implement_internals(converted, build);
         }
-        if let Some(WeatherHosting::InProcess(aggregators)) = submission.weather {
+        if let Some(aggregators) = submission.weather {
             converted = weather::object::implement(converted, aggregators);
         }
         if let Some(make) = submission.bank {
-            converted = bank::object::implement(converted, move || make().bank);
+            converted = bank::object::implement(converted, move || make());
         }
         #[cfg(feature = "mapreduce")]
         if let Some(map_reduce) = submission.mapreduce {
             converted = mapreduce::process::implement(converted, map_reduce, submission.credit);
         }
         converted
-    }
-}
-
-impl fmt::Debug for BankInstance {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("BankInstance").finish_non_exhaustive()
     }
 }
 

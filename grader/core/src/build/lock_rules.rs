@@ -30,7 +30,7 @@ struct LabRules {
 const LAB_RULES: [LabRules; 3] = [
     LabRules {
         contract: "bank",
-        entry_patterns: &["bank_api", "10Submission4bank", "10Submission9bank_from"],
+        entry_patterns: &["bank_api", "10Submission4bank"],
         kinds: &[LockKind::ForeignWithData, LockKind::AtomicWithData],
         is_graded: true,
     },
