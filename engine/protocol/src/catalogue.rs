@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
@@ -168,9 +167,6 @@ pub struct Catalogue {
     pub protocol: u32,
     /// Name of the submission that the harness tests. Empty if there is no submission.
     pub submission: String,
-    /// The source folders of the submission that were passed to the harness. A suite may read them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub sources: Vec<PathBuf>,
     /// The suites, in the order in which they are run.
     pub suites: Vec<SuiteInfo>,
     /// The limits that a course can override in each suite, keyed by suite ID.

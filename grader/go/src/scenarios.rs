@@ -18,10 +18,6 @@ pub const RAFT: &str = "raft";
 /// Name of the contract kind for a Raft that supports snapshots.
 pub const SNAPSHOTS: &str = "raft-snapshots";
 
-/// The optional network faults that scenarios for labs in Go support.
-pub const FAULTS: [OptionalFault; 3] =
-    [OptionalFault::Hold, OptionalFault::Duplicate, OptionalFault::Link];
-
 /// All optional faults that scenarios for labs in Go support.
 ///
 /// Clock drift is not supported, because all servers share one runtime and one clock. Pauses are

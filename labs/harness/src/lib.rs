@@ -103,14 +103,7 @@ pub use work::Work;
 ///
 /// `submission` is called only in processes that are allowed to run the submission's code.
 pub fn main(submission: fn() -> Submission) -> ExitCode {
-    main_from(&[], submission)
-}
-
-/// Like [`main`], but also specifies the folders that contain the submission's source code.
-///
-/// A grader that has only this binary lets its runs read these folders.
-pub fn main_from(sources: &'static [&'static str], submission: fn() -> Submission) -> ExitCode {
-    dispatch::main(Harness { sources, ..Harness::new(&BUILT_IN, submission) })
+    dispatch::main(Harness::new(&BUILT_IN, submission))
 }
 
 /// Like [`main`], but adds a course's `labs` after the built-in labs.
@@ -123,7 +116,7 @@ pub fn main_with(labs: &[Lab], submission: fn() -> Submission) -> ExitCode {
 ///
 /// `cargo test` also runs the suites that need no submission. It ignores
 /// [long](labkit::Test::is_long) tests unless a filter selects them.
-pub fn main_of(labs: &'static [Lab], submission: fn() -> Submission) -> ExitCode {
+pub fn main_for_toolkit_tests(labs: &'static [Lab], submission: fn() -> Submission) -> ExitCode {
     dispatch::main(Harness { tests_toolkit: true, ..Harness::new(labs, submission) })
 }
 
@@ -141,19 +134,18 @@ pub fn suites() -> impl Iterator<Item = &'static Suite> {
     BUILT_IN.into_iter().flat_map(|lab| lab.suites)
 }
 
-/// The labs, sources and submission that are linked into this binary.
+/// The labs and the submission that are linked into this binary.
 #[derive(Clone, Copy)]
 pub(crate) struct Harness {
     labs: &'static [Lab],
-    sources: &'static [&'static str],
     submission: Make,
-    /// Whether this binary is one of the toolkit's own tests. See [`main_of`].
+    /// Whether this binary is one of the toolkit's own tests. See [`main_for_toolkit_tests`].
     tests_toolkit: bool,
 }
 
 impl Harness {
     fn new(labs: &'static [Lab], submission: fn() -> Submission) -> Self {
-        Self { labs, sources: &[], submission: node::maker(submission), tests_toolkit: false }
+        Self { labs, submission: node::maker(submission), tests_toolkit: false }
     }
 
     /// Returns a copy with an empty submission, for a process that must not run the submission's

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use labkit::{Limit, Suite, Test};
 use protocol::{Catalogue, NamedLimit, Offer, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
@@ -56,7 +55,6 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
     Catalogue {
         protocol: PROTOCOL,
         submission: submission.map_or("", |offer| &offer.submission).into(),
-        sources: harness.sources.iter().map(PathBuf::from).collect(),
         suites,
         limits,
         without_run: without_run.map(|(suite, test)| full_id(suite, test)).collect(),

@@ -5,5 +5,5 @@
 use testkit as _;
 
 fn main() -> std::process::ExitCode {
-    harness::main_of(&harness::BUILT_IN, reference::submission)
+    harness::main_for_toolkit_tests(&harness::BUILT_IN, reference::submission)
 }

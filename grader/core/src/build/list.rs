@@ -58,8 +58,7 @@ pub(super) fn query_harness(
     };
     let suites = trusted.suites.into_iter();
     let suites = suites.map(|suite| SuiteInfo { implemented: implements(&suite.id), ..suite });
-    let sources = trusted.sources;
-    Ok(Catalogue { suites: suites.collect(), sources, ..implemented })
+    Ok(Catalogue { suites: suites.collect(), ..implemented })
 }
 
 /// Returns the catalogue of `judge`, and marks the suites that the submission in `program`
@@ -192,5 +191,5 @@ fn query<T: DeserializeOwned>(
              Build both programs from the same version of the toolkit"
         )));
     }
-    harmless::from_json(response.as_bytes(), &["sources"]).map_err(parse_error)
+    harmless::from_json(response.as_bytes(), &[]).map_err(parse_error)
 }

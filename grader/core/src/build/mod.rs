@@ -117,8 +117,7 @@ fn harness_from_executable(
     let executable = place(program, sandbox)?;
     adopt_orphans();
     let catalogue = with_exploration(list::query_harness(executable.path(), sandbox, interrupt)?);
-    let sources = catalogue.sources.clone();
-    let program = Program { sources, ..Program::confined(executable.path(), sandbox) };
+    let program = Program::confined(executable.path(), sandbox);
     Ok(Harness::new(program, (vec![executable], None), sandbox, catalogue))
 }
 

@@ -276,7 +276,6 @@ fn merge_catalogues(parts: &[LabCatalogue], submission: &str) -> Catalogue {
         explorers: parts.iter().find_map(|part| part.catalogue.explorers.clone()),
         protocol: PROTOCOL,
         submission: submission.to_owned(),
-        sources: Vec::new(),
         suites,
     }
 }

@@ -71,7 +71,6 @@ pub(super) fn create_catalogue(
         explorers: None,
         protocol: PROTOCOL,
         submission,
-        sources: Vec::new(),
         suites,
     })
 }

@@ -32,7 +32,7 @@ fn main() -> ExitCode {
         return nodes::run_harness_or_node(&misbehavior);
     }
     if is_set(AS_HARNESS) || is_set(protocol::RUN_MARKER) {
-        return harness::main_of(fixtures::LABS, fixtures::submission);
+        return harness::main_for_toolkit_tests(fixtures::LABS, fixtures::submission);
     }
     if let Err(reason) = runner::addresses::fix() {
         eprintln!("note: {reason}");

@@ -184,7 +184,7 @@ fn run_with_misbehavior(test: &str, clock: Clock, misbehavior: &str) -> RunResul
 /// from which the misbehaving nodes are forked.
 pub(crate) fn run_harness_or_node(misbehavior: &str) -> ExitCode {
     if std::env::var_os(protocol::RUN_MARKER).is_some() {
-        return harness::main_of(LABS, crate::fixtures::submission);
+        return harness::main_for_toolkit_tests(LABS, crate::fixtures::submission);
     }
     let control = std::io::stdin().as_fd().try_clone_to_owned().unwrap();
     let seal = || Seal::default().enforce();
