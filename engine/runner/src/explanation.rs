@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use protocol::Request;
 
-use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_with_used_time};
+use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
 
 /// Tries to explain the failure in `result` by running `request` again with a more detailed
 /// recording. The program's observer decides whether a second run can help. The verdict never
@@ -22,9 +22,10 @@ pub fn explain_failure(
         return Duration::ZERO;
     };
     let allowance = Allowance { live_log: false, ..allowance.clone() };
-    let (repetition, used) = run_with_used_time(program, &request, &allowance, cancel);
+    let repetition = run_once(program, &request, &allowance, cancel);
+    let cpu_time = repetition.used.cpu;
     adopt_explanation(result, repetition);
-    used.cpu
+    cpu_time
 }
 
 /// Replaces the failure in `result` with the more detailed failure in `repetition`, the result of

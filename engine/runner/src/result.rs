@@ -1,5 +1,7 @@
 //! Defines the result of a run.
 
+use std::time::Duration;
+
 use protocol::mark::Mark;
 use protocol::{Cause, Clock, Failure, Record};
 
@@ -15,6 +17,15 @@ pub enum Ending {
     /// The run was cancelled before it finished. This outcome does not count for or against the
     /// submission.
     Cancelled,
+}
+
+/// The time that a run has used. It is known even if the run was killed or cancelled.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct UsedTime {
+    /// The CPU time of all processes of the run.
+    pub cpu: Duration,
+    /// The wall time, without the time in which the run was suspended or waited for a CPU.
+    pub net_wall: Duration,
 }
 
 /// The result of one run of a test.
@@ -34,6 +45,8 @@ pub struct RunResult {
     pub exit: String,
     /// Wall-clock duration of the run in seconds, including its setup and cleanup.
     pub wall_s: f64,
+    /// The CPU time and the net wall time of the run.
+    pub used: UsedTime,
     /// The log output of the run, which is read from the standard error of the run's process.
     pub log: Log,
     /// The HTML pages that the course's own tester wrote about a failure.
@@ -54,6 +67,7 @@ impl RunResult {
             record: None,
             exit: "never started".into(),
             wall_s: 0.0,
+            used: UsedTime::default(),
             log: Log::default(),
             pages: Vec::new(),
             evidence: None,

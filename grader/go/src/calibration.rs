@@ -63,7 +63,7 @@ impl Observer for DialectLearner {
     }
 
     fn read(&self, _: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment> {
-        let review = recording::review_with(recording, None, Inference::ForOthers)?;
+        let review = recording::review(recording, None, Inference::ForOthers)?;
         let is_fully_checked =
             review.findings.watched.iter().all(|property| property.not_observed.is_none());
         let learned_dialect = Arc::clone(&self.0);

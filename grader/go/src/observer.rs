@@ -74,7 +74,7 @@ impl Observer for RecordingObserver {
         let mut trace = request.trace.as_deref().map(create_trace).transpose()?;
         let inference = self.dialect.as_ref().map_or(Inference::OwnRun, Inference::Known);
         let trace_writer = trace.as_mut().map(|file| file as &mut dyn Write);
-        let mut review = recording::review_with(recording, trace_writer, inference)?;
+        let mut review = recording::review(recording, trace_writer, inference)?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
         // Some "not observed" reasons end with a time in this run. Add the test ID and the seed to
         // those reasons. Skip this for a scenario, because a test ID and a seed do not identify a

@@ -175,17 +175,7 @@ mod tests {
     use super::*;
 
     fn run_result(ending: Ending) -> RunResult {
-        RunResult {
-            pages: Vec::new(),
-            evidence: None,
-            clock: Clock::Sim,
-            ending,
-            cause: None,
-            record: None,
-            exit: String::new(),
-            wall_s: 0.0,
-            log: Log::default(),
-        }
+        RunResult::without_process(Clock::Sim, ending)
     }
 
     fn failed_run(kind: FailureKind) -> RunResult {

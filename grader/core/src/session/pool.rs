@@ -9,9 +9,7 @@ use protocol::{Clock, Failure, FailureKind, Request};
 use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::solo_run::SoloRuns;
-use runner::{
-    Allowance, CancelToken, Ending, Program, RunResult, UsedTime, run_with_used_time, stall,
-};
+use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once, stall};
 
 use super::control::check_machine;
 use super::repeat::{self, RetryState};
@@ -129,13 +127,13 @@ fn run_job<W: RunSource>(
     let cpu_time = Cell::new(Duration::ZERO);
     let net_wall = Cell::new(Duration::ZERO);
     let attempt = |request: &dyn Fn(String) -> Request, allowance: &Allowance| {
-        let (result, used) = run_with_nonce(work.program(&job), request, allowance, cancel);
+        let result = run_with_nonce(work.program(&job), request, allowance, cancel);
         if result.failure().is_some() {
             grader_base::cache::restart_if_programs_are_damaged();
         }
-        holder.add_cpu_time(used.cpu);
-        cpu_time.set(cpu_time.get().saturating_add(used.cpu));
-        net_wall.set(net_wall.get().saturating_add(used.net_wall));
+        holder.add_cpu_time(result.used.cpu);
+        cpu_time.set(cpu_time.get().saturating_add(result.used.cpu));
+        net_wall.set(net_wall.get().saturating_add(result.used.net_wall));
         result
     };
     let run = || attempt(&|nonce| work.request(&job, nonce), &work.allowance(&job));
@@ -228,20 +226,19 @@ fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunR
     rerun
 }
 
-/// Executes one run with a fresh nonce, a secret that only the run's judge receives. Returns the
-/// result and the time that the run has used.
+/// Executes one run with a fresh nonce, a secret that only the run's judge receives.
 fn run_with_nonce(
     program: &Program,
     request: impl Fn(String) -> Request,
     allowance: &Allowance,
     cancel: &CancelToken,
-) -> (RunResult, UsedTime) {
+) -> RunResult {
     match runner::secret::nonce() {
-        Ok(nonce) => run_with_used_time(program, &request(nonce), allowance, cancel),
+        Ok(nonce) => run_once(program, &request(nonce), allowance, cancel),
         Err(error) => {
             let message = format!("cannot generate a random token (nonce) for the run: {error}");
             let ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
-            (RunResult::without_process(request(String::new()).clock, ending), UsedTime::default())
+            RunResult::without_process(request(String::new()).clock, ending)
         }
     }
 }

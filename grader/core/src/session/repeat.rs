@@ -357,6 +357,7 @@ mod tests {
             record,
             exit,
             wall_s: 0.0,
+            used: runner::UsedTime::default(),
             log,
             pages: Vec::new(),
             evidence: None,

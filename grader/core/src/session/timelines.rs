@@ -16,7 +16,7 @@ use protocol::{Clock, FailureKind, Request};
 use reports::model::{ComparedRun, FailureGroup, Seed};
 use reports::remarks::Subject;
 use reports::{Report, Timeline};
-use runner::{CancelToken, RunResult, run_with_used_time};
+use runner::{CancelToken, RunResult, run_once};
 
 use super::Session;
 use super::hang_tracker::is_hang;
@@ -153,8 +153,8 @@ impl TimelineRecorder<'_> {
             return Ok(None);
         }
         let allowance = session.run_allowance(test, seed);
-        let (mut result, used) = run_with_used_time(program, &request, &allowance, cancel);
-        cpu_time.set(cpu_time.get().saturating_add(used.cpu));
+        let mut result = run_once(program, &request, &allowance, cancel);
+        cpu_time.set(cpu_time.get().saturating_add(result.used.cpu));
         ensure!(
             is_same(&result),
             "a second run with seed {seed} behaved differently from the first run"

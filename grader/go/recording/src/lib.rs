@@ -265,29 +265,14 @@ impl RunAnalyzer {
     }
 }
 
-/// Reads a run's `recording` and returns the results of the Raft checkers. If `trace` is given,
-/// also writes the run's trace to it. The trace is empty for a run without servers and clients.
-///
-/// # Errors
-/// Returns an error if the trace cannot be written.
-pub fn read(recording: &mut dyn BufRead, trace: Option<&mut dyn Write>) -> io::Result<Findings> {
-    Ok(review(recording, trace)?.findings)
-}
-
-/// Like [`read`], but also returns warnings and diagnostic data.
-///
-/// # Errors
-/// Returns an error if the trace cannot be written.
-pub fn review(recording: &mut dyn BufRead, trace: Option<&mut dyn Write>) -> io::Result<Review> {
-    review_with(recording, trace, Inference::OwnRun)
-}
-
-/// Like [`review`], but `inference` specifies how the submission's `Dialect` is obtained.
+/// Reads a run's `recording` and analyses it. If `trace` is given, also writes the run's trace to
+/// it. The trace is empty for a run without servers and clients. `inference` specifies how the
+/// submission's `Dialect` is obtained.
 ///
 /// # Errors
 /// Returns an error if the trace cannot be written.
 #[doc(hidden)]
-pub fn review_with(
+pub fn review(
     recording: &mut dyn BufRead,
     trace: Option<&mut dyn Write>,
     inference: Inference<'_>,

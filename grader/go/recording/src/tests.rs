@@ -6,7 +6,7 @@ use proptest::sample::select;
 use serde_json::{Value, json};
 
 use crate::record::HEADER_BYTES;
-use crate::{Class, Findings, read};
+use crate::{Class, Findings};
 
 /// Builds a recording of Rafts that run in one process. The Raft at address `raft` has its storage
 /// at address `raft + 1`, and its endpoint for server `peer` at address `raft + 2 + peer`.
@@ -82,11 +82,16 @@ impl RecordingBuilder {
     }
 
     fn findings(&self) -> Findings {
-        read(&mut &*self.bytes, None).expect("nothing is written")
+        crate::review(&mut &*self.bytes, None, crate::Inference::OwnRun)
+            .expect("nothing is written")
+            .findings
     }
 
     fn warnings(&self) -> String {
-        crate::review(&mut &*self.bytes, None).expect("nothing is written").warnings.concat()
+        crate::review(&mut &*self.bytes, None, crate::Inference::OwnRun)
+            .expect("nothing is written")
+            .warnings
+            .concat()
     }
 
     fn violation_message(&self) -> Option<String> {
@@ -111,7 +116,8 @@ fn each_raft_group_is_checked_and_traced_separately() {
     let violation = tape.violation_message().expect("two votes");
     assert!(violation.contains("(one vote a term): in raft 8, server 2 voted for"), "{violation}");
     let mut trace = Vec::new();
-    read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)
+        .expect("a vector takes all");
     let trace = String::from_utf8(trace).expect("a text");
     for expected in ["group=1 name=raft 8 #2", "to=5 rpc=vote term=1 last=0@0"] {
         assert!(trace.contains(expected), "{trace}");
@@ -132,7 +138,8 @@ fn rpc_handler_wrapper_is_not_traced_as_an_extra_server() {
     tape.end(b'h', (0, wrapper), outer, &reply);
     tape.end(b'c', (100, 104), call, &[reply[0].clone(), json!(true)]);
     let mut trace = Vec::new();
-    read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)
+        .expect("a vector takes all");
     let objects = |event: protocol::trace::TraceEvent| -> Vec<u32> {
         let lines = serde_json::Deserializer::from_slice(&trace).into_iter().flatten();
         let has_event = |line: &protocol::trace::Line<String>| line.code == event.kind().code;
@@ -267,8 +274,8 @@ proptest! {
             *position.get_mut(&mut tape.bytes) = byte;
         }
         let mut trace = Vec::new();
-        let traced = read(&mut &*tape.bytes, Some(&mut trace))?;
-        prop_assert_eq!(traced.violation, tape.findings().violation);
+        let traced = crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)?;
+        prop_assert_eq!(traced.findings.violation, tape.findings().violation);
         for line in str::from_utf8(&trace)?.lines() {
             serde_json::from_str::<protocol::trace::Line<String>>(line)?;
         }
@@ -285,6 +292,7 @@ fn trace_is_written_for_records_with_the_maximum_time() {
         tape.bytes[time_offset..][..8].fill(u8::MAX);
     }
     let mut trace = Vec::new();
-    read(&mut &*tape.bytes, Some(&mut trace)).expect("writing to a vector cannot fail");
+    crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)
+        .expect("writing to a vector cannot fail");
     assert!(String::from_utf8_lossy(&trace).contains(&i64::MAX.to_string()));
 }

@@ -295,7 +295,8 @@ fn trace_shows_the_leader_even_if_log_entries_cannot_be_parsed() {
     let request = json!({"Term": 1, "Packed": ["9 bytes #1f"]});
     tape.call((100, 110), "AppendEntries", request, json!({"Term": 1, "Success": true}));
     let mut trace = Vec::new();
-    crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)
+        .expect("a vector takes all");
     let kind = protocol::trace::TraceEvent::Leader.kind().name;
     assert!(String::from_utf8_lossy(&trace).contains(kind));
 }

@@ -115,8 +115,8 @@ impl RecordingBuilder {
 
     pub(super) fn review_with_trace(&self) -> (Review, Vec<Line<String>>) {
         let mut trace = Vec::new();
-        let review =
-            crate::review(&mut &*self.bytes, Some(&mut trace)).expect("a vector takes all");
+        let review = crate::review(&mut &*self.bytes, Some(&mut trace), crate::Inference::OwnRun)
+            .expect("a vector takes all");
         (review, serde_json::Deserializer::from_slice(&trace).into_iter().flatten().collect())
     }
 

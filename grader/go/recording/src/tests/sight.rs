@@ -58,7 +58,8 @@ fn checker_accepts_a_request_delivered_twice_after_the_call_failed() {
     tape.append_entries(1, [0, 0], &json!([]), 0);
     assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
     let mut trace = Vec::new();
-    crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
+    crate::review(&mut &*tape.bytes, Some(&mut trace), crate::Inference::OwnRun)
+        .expect("a vector takes all");
     let lost = protocol::trace::TraceEvent::ReplyLost.kind().name;
     assert!(String::from_utf8_lossy(&trace).contains(lost));
 
