@@ -10,18 +10,14 @@
 //! | `event` | represents the invocations and completions |
 //! | `models` | converts events to the calls and answers of a model |
 //! | `check` | pairs the events into operations, and checks them |
-//! | `lines`, `edn` | parse a history with one event per line, as version 0.3 does |
 
 mod check;
-mod edn;
 mod event;
-mod lines;
 mod models;
 
 use std::fmt;
 
 pub use self::event::{EVENT_TYPES, Events};
-pub use self::lines::{check_kv, check_register};
 pub use self::models::Registers;
 use crate::CheckResult;
 
