@@ -2,77 +2,71 @@
 
 use std::collections::BTreeMap;
 
-use super::event::{Event, Events};
-use super::models::{Decode, KvDecoder, Registers};
-use super::{Checked, Malformed, Shown};
-use crate::history::Operation;
-use crate::{CheckResult, History, Model, Unit};
+use linearizability::{CheckResult, History, Model, Unit};
+
+use crate::event::{Event, Events};
+use crate::models::Decode;
+use crate::{Checked, Malformed, Shown};
 
 /// Maximum number of operations that [`Checked::shown`] contains as context. It can also contain up
 /// to this many operations that are evidence for a violation.
 const MAX_SHOWN_OPERATIONS: usize = 300;
 
+/// The data that a timeline needs about one operation of a history.
+struct Operation {
+    client: u64,
+    key: String,
+    /// The line number or event number of the invocation.
+    from: u64,
+    /// The line number or event number of the answer, or `None` if there is no answer.
+    to: Option<u64>,
+    /// Whether the operation is known to have had no effect.
+    is_void: bool,
+}
+
 impl Events {
-    /// Checks the events as a key/value history with get, put and append operations, in at most
-    /// `steps` search steps.
-    ///
-    /// # Errors
-    /// Returns an error if an event does not fit the model or the earlier events of its process.
-    pub fn check_kv(self, steps: u64) -> Result<Checked, Malformed> {
-        let history = History::new(self.unit());
-        self.check(&KvDecoder, history, steps)
-    }
-
-    /// Checks the events as a register history with read, write and compare-and-set operations, in
-    /// at most `steps` search steps.
-    ///
-    /// # Errors
-    /// Returns an error if an event does not fit the model or the earlier events of its process.
-    pub fn check_register(
-        self,
-        registers: Registers<'_>,
-        steps: u64,
-    ) -> Result<Checked, Malformed> {
-        let history = History::starting_in(registers.initial_value(), self.unit());
-        self.check(&registers, history, steps)
-    }
-
     /// Returns the unit of the timestamps. Line numbers are used if each event has its own line.
     fn unit(&self) -> Unit {
         let share_a_line = self.all.windows(2).any(|pair| pair[0].line == pair[1].line);
         if share_a_line { Unit::Events } else { Unit::Lines }
     }
 
-    fn check<D: Decode>(
+    /// Checks the events in at most `steps` search steps. Each key starts in the state `initial`,
+    /// or in the model's initial state.
+    pub(crate) fn check<D: Decode>(
         self,
         decoder: &D,
-        mut history: History<D::Model>,
+        initial: Option<<D::Model as Model>::State>,
         steps: u64,
     ) -> Result<Checked, Malformed> {
-        record_events(self.all, decoder, &mut history)?;
+        let unit = self.unit();
+        let mut history =
+            initial.map_or_else(|| History::new(unit), |state| History::starting_in(state, unit));
+        let operations = record_events(self.all, unit, decoder, &mut history)?;
         let verdict = history.check(steps);
         let blamed = if let CheckResult::Violated(violation) = &verdict {
             &violation.operations[..]
         } else {
             &[]
         };
-        let shown = select_shown_operations(&history, blamed);
-        let unknown = history
-            .operations
+        let shown = select_shown_operations(&history, &operations, blamed);
+        let unknown = operations
             .iter()
-            .filter(|operation| operation.returned.is_none() && !operation.is_void)
+            .filter(|operation| operation.to.is_none() && !operation.is_void)
             .count();
         Ok(Checked { verdict, operations: history.len(), unknown, skipped: self.skipped, shown })
     }
 }
 
-/// Pairs each invocation with its completion, and records both in `history`.
+/// Pairs each invocation with its completion, and records both in `history`. Returns the
+/// operations in the same order as in `history`.
 fn record_events<D: Decode>(
     events: Vec<Event>,
+    unit: Unit,
     decoder: &D,
     history: &mut History<D::Model>,
-) -> Result<(), Malformed> {
-    let unit = history.unit;
+) -> Result<Vec<Operation>, Malformed> {
+    let mut operations = Vec::new();
     // Maps each process to the index and the invocation event of its pending operation.
     let mut pending = BTreeMap::<u64, (usize, Event)>::new();
     for (count, event) in (1..).zip(events) {
@@ -88,10 +82,18 @@ fn record_events<D: Decode>(
         match (event.kind, pending.remove(&client)) {
             ("invoke", None) => {
                 let call = decoder.call(&event).map_err(malformed)?;
+                let key = D::Model::key(&call).to_owned();
+                operations.push(Operation {
+                    client,
+                    key,
+                    from: position,
+                    to: None,
+                    is_void: false,
+                });
                 pending.insert(client, (history.invoke(client, call, position), event));
             }
             ("invoke", Some((number, _))) => {
-                let earlier = history.operations[number].invoked.timestamp;
+                let earlier = operations[number].from;
                 return Err(malformed(format!(
                     "process {client} invokes a new call, but its call in {unit_name} {earlier} \
                      has not completed"
@@ -109,28 +111,31 @@ fn record_events<D: Decode>(
                 )));
             }
             ("info", _) => {}
-            (_, Some((number, call))) => match decoder.answer(&call, &event).map_err(malformed)? {
-                Some(answer) => history.complete(number, answer, position),
-                None => history.void(number),
-            },
+            (_, Some((number, call))) => {
+                if let Some(answer) = decoder.answer(&call, &event).map_err(malformed)? {
+                    history.complete(number, answer, position);
+                    operations[number].to = Some(position);
+                } else {
+                    history.void(number);
+                    operations[number].is_void = true;
+                }
+            }
         }
     }
-    Ok(())
+    Ok(operations)
 }
 
 /// Selects the operations to draw in a timeline. See [`Checked::shown`].
-fn select_shown_operations<M: Model>(history: &History<M>, blamed: &[usize]) -> Vec<Shown> {
-    let operations = &history.operations;
-    let returned_at =
-        |operation: &Operation<M>| operation.returned.as_ref().map(|(event, _)| event.timestamp);
+fn select_shown_operations<M: Model>(
+    history: &History<M>,
+    operations: &[Operation],
+    blamed: &[usize],
+) -> Vec<Shown> {
     let last = blamed.last().map(|number| &operations[*number]);
     let is_near = |number: &usize| {
         let operation = &operations[*number];
         !operation.is_void
-            && last.is_none_or(|last| {
-                M::key(&operation.call) == M::key(&last.call)
-                    && Some(operation.invoked.timestamp) < returned_at(last)
-            })
+            && last.is_none_or(|last| operation.key == last.key && Some(operation.from) < last.to)
     };
     let mut shown: Vec<usize> =
         (0..operations.len()).rev().filter(is_near).take(MAX_SHOWN_OPERATIONS).collect();
@@ -139,8 +144,8 @@ fn select_shown_operations<M: Model>(history: &History<M>, blamed: &[usize]) -> 
     shown.dedup();
     let show = |number: usize| Shown {
         client: operations[number].client,
-        from: operations[number].invoked.timestamp,
-        to: returned_at(&operations[number]),
+        from: operations[number].from,
+        to: operations[number].to,
         text: history.describe_in_past_tense(number),
         is_blamed: blamed.contains(&number),
     };

@@ -2,18 +2,17 @@
 
 use serde_json::Value;
 
-use super::Malformed;
+use crate::Malformed;
 
 /// The valid values of an event's `type` field.
-pub const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
+pub(crate) const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 
 /// The client events that were parsed from a history file.
 #[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Events {
-    pub(super) all: Vec<Event>,
+pub(crate) struct Events {
+    pub(crate) all: Vec<Event>,
     /// Number of skipped lines, which come from Jepsen's nemesis or from other loggers.
-    pub(super) skipped: usize,
+    pub(crate) skipped: usize,
 }
 
 impl Events {
@@ -22,7 +21,7 @@ impl Events {
     ///
     /// # Errors
     /// Returns an error if a required field is missing or invalid.
-    pub fn push(&mut self, fields: Option<Value>, line: u64) -> Result<(), Malformed> {
+    pub(crate) fn push(&mut self, fields: Option<Value>, line: u64) -> Result<(), Malformed> {
         let event = fields.map_or(Ok(None), |fields| Event::new(fields, line));
         match event.map_err(|why| Malformed { line, why })? {
             Some(event) => self.all.push(event),
@@ -34,18 +33,18 @@ impl Events {
 
 /// An invocation or a completion of an operation in a Jepsen history.
 #[derive(Debug)]
-pub(super) struct Event {
+pub(crate) struct Event {
     /// The number of the line on which the event begins, starting at 1.
-    pub(super) line: u64,
-    pub(super) process: u64,
+    pub(crate) line: u64,
+    pub(crate) process: u64,
     /// The event's `type` field, which is one of [`EVENT_TYPES`].
-    pub(super) kind: &'static str,
+    pub(crate) kind: &'static str,
     /// The name of the operation, such as `read` or `cas`. Jepsen calls this field `f`.
-    pub(super) f: String,
-    pub(super) key: Option<Value>,
-    pub(super) value: Value,
+    pub(crate) f: String,
+    pub(crate) key: Option<Value>,
+    pub(crate) value: Value,
     /// The error of a completion, converted to a string.
-    pub(super) error: Option<String>,
+    pub(crate) error: Option<String>,
 }
 
 impl Event {

@@ -1,10 +1,10 @@
 //! Extracts the events from a history file. The events can be EDN maps or JSON objects, optionally
 //! inside a list, or lines of a log.
 
-use linearizability::jepsen::{EVENT_TYPES, Events, Malformed};
 use serde_json::{Deserializer, Value, json};
 
-use crate::edn;
+use crate::event::{EVENT_TYPES, Events};
+use crate::{Malformed, edn};
 
 /// The names of the loggers that print events, in old and in new versions of Jepsen.
 const EVENT_LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];

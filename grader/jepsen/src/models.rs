@@ -1,14 +1,14 @@
 //! Converts Jepsen events to the calls and answers of the key/value model and the register model.
 
+use linearizability::Model;
+use linearizability::kv::{self, Kv};
+use linearizability::register::{self, Action, Answer, Register};
 use serde_json::Value;
 
-use super::event::Event;
-use crate::Model;
-use crate::kv::{self, Kv};
-use crate::register::{self, Action, Answer, Register};
+use crate::event::Event;
 
 /// Converts Jepsen events to the calls and answers of one model.
-pub(super) trait Decode {
+pub(crate) trait Decode {
     type Model: Model;
 
     fn call(&self, invoke: &Event) -> Result<Call<Self>, String>;
@@ -60,7 +60,7 @@ fn read_result<'a>(call: &Event, event: &'a Event) -> Result<&'a Value, String> 
 }
 
 /// The decoder for key/value histories with get, put and append.
-pub(super) struct KvDecoder;
+pub(crate) struct KvDecoder;
 
 impl Decode for KvDecoder {
     type Model = Kv;
@@ -106,7 +106,7 @@ pub struct Registers<'a> {
 }
 
 impl Registers<'_> {
-    pub(super) fn initial_value(&self) -> register::Value {
+    pub(crate) fn initial_value(&self) -> register::Value {
         match self.initial {
             None | Some("nil" | "null") => register::Value::Nil,
             Some(text) => text.parse().map_or_else(

@@ -1,25 +1,8 @@
-//! Checks the histories that Jepsen writes.
-//!
-//! Two parsers produce the [`Events`] that this module checks. The crate `jepsen` contains the
-//! parser for `grader linearizable`, which accepts more formats but has dependencies that a suite
-//! should not have to compile. [`check_kv`] and [`check_register`] use the parser of version 0.3,
-//! which is retained for courses that call these functions.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | `event` | represents the invocations and completions |
-//! | `models` | converts events to the calls and answers of a model |
-//! | `check` | pairs the events into operations, and checks them |
-
-mod check;
-mod event;
-mod models;
+//! Defines the results of parsing and checking a history.
 
 use std::fmt;
 
-pub use self::event::{EVENT_TYPES, Events};
-pub use self::models::Registers;
-use crate::CheckResult;
+use linearizability::CheckResult;
 
 /// The error for a line that is not a valid event of the history.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -170,7 +170,7 @@ impl HangTracker {
 #[cfg(test)]
 mod tests {
     use protocol::Failure;
-    use runner::{Ending, Log};
+    use runner::Ending;
 
     use super::*;
 
