@@ -23,12 +23,3 @@ pub struct WeatherReport {
     /// The number of the batch that this report belongs to, counted from 0.
     pub batch: usize,
 }
-
-/// The symbol name and the source file of a function.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Function {
-    /// The function's symbol in the compiled code.
-    pub symbol: Option<String>,
-    /// The absolute path of the source file that defines the function.
-    pub file: Option<String>,
-}

@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use labapi::host::without_our_places;
@@ -17,7 +16,7 @@ use labrt::time::Duration;
 use labrt::waits::{self, Thread};
 use serde::{Deserialize, Serialize};
 
-use crate::{Aggregator, Aggregators, Function, GetWeatherData, Solution, WeatherReport};
+use crate::{Aggregator, Aggregators, GetWeatherData, Solution, WeatherReport};
 
 /// The `labapi` contract of the weather lab. The aggregator does not start until it receives
 /// `Call::Run`.
@@ -51,7 +50,7 @@ impl Contract for Weather {
             Call::Report(_) => f.write_str("out.recv()"),
             Call::Quit => f.write_str("quit.send(())"),
             Call::CloseQuit => f.write_str("drop(quit)"),
-            Call::Threads | Call::LockedAt | Call::Function => Ok(()),
+            Call::Threads | Call::LockedAt | Call::Symbol => Ok(()),
         }
     }
 
@@ -75,7 +74,7 @@ pub enum Call {
     Quit,
     Threads,
     LockedAt,
-    Function,
+    Symbol,
     CloseQuit,
 }
 
@@ -87,7 +86,7 @@ pub enum Answer {
     Report(Option<WeatherReport>),
     Threads(Vec<Thread>),
     Place(Option<String>),
-    Function(Function),
+    Symbol(Option<String>),
 }
 
 /// Registers the two weather aggregators in `submission`.
@@ -145,7 +144,7 @@ impl Object<Weather> for HostedAggregator {
             }
             Call::Threads => Answer::Threads(without_our_places(self.group.threads())),
             Call::LockedAt => Answer::Place(self.group.locked_at().map(ToString::to_string)),
-            Call::Function => Answer::Function(locate_function(self.aggregator)),
+            Call::Symbol => Answer::Symbol(find_symbol(self.aggregator)),
         }
     }
 }
@@ -154,21 +153,14 @@ impl Object<Weather> for HostedAggregator {
 /// small for that work.
 const STACK_BYTES: usize = 16 << 20;
 
-/// Looks up the symbol name and the source file of `aggregator` in this program's debug
-/// information.
-fn locate_function(aggregator: Aggregator) -> Function {
-    let mut function = Function::default();
+/// Looks up the symbol of `aggregator` in this program's debug information.
+fn find_symbol(aggregator: Aggregator) -> Option<String> {
+    let mut symbol = None;
     // Add 1, because `look_up` expects a return address, which points just after an instruction. If
     // calls were inlined at this address, the aggregator's own frame is reported last.
     let address = aggregator as usize + 1;
     labrt::with_stack(STACK_BYTES, || {
-        labrt::symbols::look_up(address, |frame| {
-            let file = frame.file.filter(|file| file.is_absolute());
-            function = Function {
-                symbol: frame.name.map(str::to_owned),
-                file: file.and_then(Path::to_str).map(str::to_owned),
-            };
-        });
+        labrt::symbols::look_up(address, |frame| symbol = frame.name.map(str::to_owned));
     });
-    function
+    symbol
 }

@@ -9,7 +9,7 @@ use labrpc::{Carrier, ClientEnd, RpcError};
 use labrt::time::Duration;
 use labrt::waits::Thread;
 use weather_api::object::{Answer, Call, Weather};
-use weather_api::{AggregatorHost, Function, GetWeatherData, Solution, WeatherReport};
+use weather_api::{AggregatorHost, GetWeatherData, Solution, WeatherReport};
 
 /// The aggregator's name in logs and thread names.
 const AGGREGATOR: &str = "aggregator";
@@ -85,9 +85,9 @@ impl AggregatorHost for AggregatorProxy {
         Some(location)
     }
 
-    fn function(&self) -> Function {
-        match self.0.call(&Call::Function) {
-            Answer::Function(function) => function,
+    fn symbol(&self) -> Option<String> {
+        match self.0.call(&Call::Symbol) {
+            Answer::Symbol(symbol) => symbol,
             other => self.0.unexpected(&other),
         }
     }

@@ -10,7 +10,7 @@ use labkit::suite::test;
 use labkit::{Context, Failure, PropertyCheck, Test};
 use labrt::time::Duration;
 use protocol::{FailureKind, Locks};
-use weather_api::{AggregatorHost, Function, Solution};
+use weather_api::{AggregatorHost, Solution};
 
 use super::aggregation::{Aggregation, Setup};
 use super::stations::course_behaviour;
@@ -45,10 +45,10 @@ pub(super) const MUTEX: Test = test(
 fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
     ctx.at(READ_STEP);
     let setup = Setup { station_count: 10, period: PERIOD, behaviour: course_behaviour(PERIOD) };
-    let mut function = Function::default();
-    let inspect = |host: &dyn AggregatorHost| function = host.function();
+    let mut symbol = None;
+    let inspect = |host: &dyn AggregatorHost| symbol = host.symbol();
     let mut aggregation = Aggregation::start_with(ctx, solution, &setup, inspect);
-    let foreign_lock = find_foreign_lock(ctx.locks(), &function, solution);
+    let foreign_lock = find_foreign_lock(ctx.locks(), symbol.as_deref(), solution);
     if let Ok(Some(lock)) = foreign_lock {
         return Err(ctx.failure(format!(
             "the aggregator uses a lock that is not from `labrt::sync` ({lock}). In the lock-based \
@@ -85,14 +85,15 @@ fn check_lock_rule(ctx: &Context, solution: Solution) -> Result<(), Failure> {
     }
 }
 
-/// Looks up `function` in `locks`, the result of the search in the compiled code. Returns the
-/// location and the name of a lock that the function can reach, or the reason why this is unknown.
+/// Looks up a function's `symbol` in `locks`, the result of the search in the compiled code.
+/// Returns the location and the name of a lock that the function can reach, or the reason why this
+/// is unknown.
 ///
 /// A lock that is built from atomics is reported only for `Solution::Channels`. Such a lock is
 /// harmless in the lock-based solution, because that solution must also take a `labrt` lock.
 fn find_foreign_lock<'a>(
     locks: Option<&'a Locks>,
-    function: &Function,
+    symbol: Option<&str>,
     solution: Solution,
 ) -> Result<Option<&'a String>, &'static str> {
     let Locks { foreign, atomic } = locks.ok_or(
@@ -103,7 +104,7 @@ fn find_foreign_lock<'a>(
     if candidates.is_empty() {
         return Ok(None);
     }
-    let path = function.symbol.as_deref().and_then(function_path).ok_or(
+    let path = symbol.and_then(function_path).ok_or(
         "the program's debug information does not contain the aggregator's symbol. Build the \
          package with `debug = true`",
     )?;
