@@ -67,7 +67,6 @@ pub fn obey_in_fork(config_json: &str) {
 /// then only need to apply resource limits, which is faster than full confinement. The fork server
 /// can still start a process as its own sibling (`CLONE_PARENT`), which the standard library does
 /// not support.
-#[doc(hidden)]
 pub fn obey_for_forks(config_json: &str) {
     obey(config_json);
     let config = parse_config(config_json.as_bytes());

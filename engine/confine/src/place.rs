@@ -39,14 +39,12 @@ impl Placed {
 
     /// Keeps the file `lock` open until this value is dropped, so that the program is not deleted
     /// while it is in use.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_lock(self, lock: Option<fs::File>) -> Self {
         Self { _lock: lock, ..self }
     }
 
     /// Keeps `guard` until this value is dropped.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_guard(self, guard: Arc<()>) -> Self {
         Self { _guard: Some(guard), ..self }
@@ -170,7 +168,6 @@ pub(crate) fn find_public_temp() -> Option<PathBuf> {
 
 /// Returns the folders in which the current user's jobs may have temporary files, in order of
 /// preference. Only root needs more than one folder, because its jobs have other user IDs.
-#[doc(hidden)]
 pub fn temp_folders() -> Vec<PathBuf> {
     let public =
         ["/tmp", "/var/tmp"].map(PathBuf::from).into_iter().filter(|_| geteuid().is_root());
@@ -178,7 +175,6 @@ pub fn temp_folders() -> Vec<PathBuf> {
 }
 
 /// Returns whether the user ID `user` is the current user, or the user of one of its jobs.
-#[doc(hidden)]
 pub fn is_own_user(user: u32) -> bool {
     user == geteuid().as_raw() || (geteuid().is_root() && JOB_USER_IDS.contains(&user))
 }

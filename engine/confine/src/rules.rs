@@ -118,7 +118,6 @@ impl Rules {
     /// Returns the rules for a fork server that [confines its forks in
     /// advance](crate::obey_for_forks). Unlike with [`for_fork_server`](Self::for_fork_server), the
     /// forks cannot read `/proc/self`.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_forks_without_entry(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }

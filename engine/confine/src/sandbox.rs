@@ -84,7 +84,6 @@ impl Sandbox {
     ///
     /// # Errors
     /// Fails if the machine cannot protect files or the network.
-    #[doc(hidden)]
     pub fn requiring_files_and_network(&self) -> Result<Self, Unavailable> {
         let inner = Inner { may_share_network: false, ..(*self.0).clone() };
         Self(Arc::new(inner)).require(|kind| matches!(kind, Kind::Files | Kind::Network))
@@ -103,7 +102,6 @@ impl Sandbox {
 
     /// Returns whether a job may use the machine's network if the job cannot have
     /// [its own](Self::own_network).
-    #[doc(hidden)]
     pub fn may_share_network(&self) -> bool {
         self.0.may_share_network
     }
@@ -173,7 +171,6 @@ impl Sandbox {
     ///
     /// # Errors
     /// Fails if the protection is missing, or applies only to programs that write to no folder.
-    #[doc(hidden)]
     pub fn protects_builds(&self) -> Result<(), NotInForce> {
         let abi = self.0.features.landlock.clone()?;
         if abi >= MIN_ABI_FOR_RENAME { Ok(()) } else { Err(NotInForce::OldLandlock) }
@@ -289,7 +286,6 @@ impl Job {
 
     /// Returns a sandbox configuration that sets only resource limits. It is for a forked process
     /// that inherits all other restrictions from [its fork server](crate::obey_for_forks).
-    #[doc(hidden)]
     pub fn order_of_limits(&self, limits: Limits) -> Option<String> {
         self.config_json(Rules { limits, ..Rules::default() }, false)
     }

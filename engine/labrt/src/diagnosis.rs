@@ -37,7 +37,6 @@ pub fn add_clue(clue: Clue) {
 
 /// Prevents the hints from [`add_clue`] from being added to the run's failure message. Call this if
 /// the message already specifies the cause.
-#[doc(hidden)]
 pub fn dismiss_clues() {
     context::current_sim().inspect(|sim| sim.dismiss_clues());
 }

@@ -85,7 +85,6 @@ pub trait Host: Send {
 
     /// Receives a note that may explain a busy-waiting thread. The guest's statistics contain the
     /// note too, but the host may stop the guest before the guest returns its statistics.
-    #[doc(hidden)]
     fn note(&mut self, _note: String) {}
 }
 

@@ -39,7 +39,6 @@ use crate::os::clocks;
 use crate::sim::task::Waiter;
 use crate::time::{Duration, to_nanos};
 
-#[doc(hidden)]
 pub use crate::os::debugger::show_to_debugger;
 
 /// Calls `start` to spawn a process for guest simulations. Afterwards, this thread [cannot read the
@@ -62,13 +61,11 @@ pub fn prepare_memory(threads: usize) {
 
 /// Reserves address space for the stacks of `threads` additional lab threads. Call this function
 /// after [`prepare_memory`].
-#[doc(hidden)]
 pub fn reserve_stacks(threads: usize) {
     crate::sim::coroutine::reserve_stacks(threads);
 }
 
 /// Makes the [reserved](reserve_stacks) stacks accessible, and returns their address range.
-#[doc(hidden)]
 pub fn open_reserved_stacks() -> Range<usize> {
     crate::sim::coroutine::open_reserved_stacks()
 }
@@ -76,7 +73,6 @@ pub fn open_reserved_stacks() -> Range<usize> {
 /// Preallocates the stack and heap for the OS thread that will run a simulation. Call this function
 /// after [`prepare_memory`]. The heap gets about `bytes` bytes. Do not ask for more than 3 MiB. The
 /// process is single-threaded again when this function returns.
-#[doc(hidden)]
 pub fn prepare_thread(bytes: usize) {
     crate::os::memory::prepare_thread(bytes);
 }

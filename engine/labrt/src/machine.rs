@@ -55,7 +55,6 @@ pub fn crash(server: &str) {
 
 /// Marks the current thread as crashed, like [`crash`]. A test calls this function before it blocks
 /// a thread of a crashed or stopped server forever.
-#[doc(hidden)]
 pub fn crash_current_thread() {
     if let Runtime::Sim(sim) = context::runtime() {
         sim.crash_current_thread();

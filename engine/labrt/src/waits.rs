@@ -181,7 +181,6 @@ pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (Str
 }
 
 /// Returns whether [`explained`] blames a thread that waits while it holds a lock.
-#[doc(hidden)]
 pub fn has_culprit(worlds: &[Vec<Thread>], now: Duration) -> bool {
     describe_culprit("", worlds, now).is_some()
 }

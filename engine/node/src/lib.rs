@@ -28,7 +28,6 @@
 )]
 
 pub mod answer;
-#[doc(hidden)]
 pub mod debugger;
 mod incarnation;
 mod link;
@@ -36,7 +35,6 @@ pub mod log;
 mod mailbox;
 pub mod offer;
 pub mod output_reader;
-#[doc(hidden)]
 pub mod prints;
 pub mod private;
 pub mod program;

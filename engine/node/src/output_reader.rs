@@ -125,7 +125,6 @@ impl Printed {
 
     /// Reads the node's pending output like [`pass_on`](Self::pass_on), but passes each chunk to
     /// `on_chunk` instead of the log.
-    #[doc(hidden)]
     pub fn drain(&self, mut on_chunk: impl FnMut(&[u8])) -> (usize, bool) {
         let (mut buffer, mut total_read) = ([0; 2 << 10], 0);
         while total_read <= MAX_FORWARDED_BYTES {
@@ -144,7 +143,6 @@ impl Printed {
 
     /// Writes `text` to the log, unless the node has exceeded its output limit. Write errors are
     /// ignored, because the log's reader may have exited.
-    #[doc(hidden)]
     pub fn tell(&self, text: &[u8]) {
         let before = self.total_bytes.fetch_add(text.len(), Ordering::Relaxed);
         if before + text.len() <= MAX_FORWARDED_BYTES {

@@ -28,7 +28,6 @@ pub type Pipes = Channel<OutputReader, File>;
 
 /// Sends `turn` to a node, and waits for the node's report. This function is not generic, so the
 /// encoding and decoding are compiled in this crate, which every profile optimizes.
-#[doc(hidden)]
 pub fn exchange(pipes: &mut Pipes, turn: &Turn) -> Result<Report, Broken> {
     pipes.send(turn)?;
     pipes.receive()
@@ -141,7 +140,6 @@ impl Spawner {
 
     /// Asks the template process to send a signal to the node `life`. `signal` is
     /// [`order::INTERRUPT`] or [`order::QUIT`].
-    #[doc(hidden)]
     pub fn signal(&self, life: Life, signal: u8) {
         let _ = self.control().send_command(signal, life);
     }

@@ -47,10 +47,8 @@ pub mod order {
     /// is.
     pub const WATCH: u8 = b'w';
     /// The command that sends `SIGINT` to a node, which makes Python print its stack.
-    #[doc(hidden)]
     pub const INTERRUPT: u8 = b'i';
     /// The command that sends `SIGQUIT` to a node, which makes Go and Java print their stacks.
-    #[doc(hidden)]
     pub const QUIT: u8 = b'q';
     /// The command that waits for a node to exit. The reply is the node's wait status as four
     /// little-endian bytes.

@@ -91,14 +91,12 @@ impl Limits {
 
     /// Returns a failure for the first limit that the finished run in `record` exceeds, or `None`
     /// if the run is within all limits.
-    #[doc(hidden)]
     pub fn exceeded_by(&self, record: &Record) -> Option<Failure> {
         ALL.iter().find_map(|limit| limit.failure(*self, (limit.check?.measure)(record)))
     }
 
     /// Returns the name and the value of each limit that is set. The value is formatted as on the
     /// command line.
-    #[doc(hidden)]
     pub fn named_values(self) -> impl Iterator<Item = (&'static str, String)> {
         ALL.iter().filter_map(move |limit| Some((limit.name, limit.text(self)?)))
     }

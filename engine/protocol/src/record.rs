@@ -100,7 +100,6 @@ pub enum Lead {
 /// The part of a run's log that shows the cause of its failure. Reports print the command that
 /// narrows the log to this part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct LogFocus {
     /// The key of the operations that show the failure. The key is empty if they have none.
@@ -155,11 +154,9 @@ pub struct Record {
     /// The failure that ended the run. Only set if the field `failure` contains an earlier safety
     /// violation that did not stop the test. This happens with a course's own tests in Go, which
     /// continue after a violation.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub final_failure: Option<Box<Failure>>,
     /// The part of the log that shows the cause of the failure, if a checker has found that part.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_focus: Option<LogFocus>,
     /// How a failed run ended, if the judge saw it end abnormally, for example because a process
@@ -179,7 +176,6 @@ pub struct Record {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_points: bool,
     /// Whether the busy clients of a Go test were paused to make the run faster.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_paced: bool,
     /// Warnings for the user. A warning does not fail the run.

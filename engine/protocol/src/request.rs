@@ -102,7 +102,6 @@ pub struct Request {
     pub named_limits: BTreeMap<String, f64>,
     /// An instruction from `grader replay --why` to change this run or to trace it in more detail.
     /// `None` for a normal run.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probe: Option<Probe>,
 }

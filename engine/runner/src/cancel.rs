@@ -95,7 +95,6 @@ impl CancelToken {
     }
 
     /// Raises the [lost time](Self::lost) to `lost`, unless it is already higher.
-    #[doc(hidden)]
     pub fn raise_lost(&self, lost: Duration) {
         self.0.lost_ns.fetch_max(lost.as_nanos() as u64, Ordering::Relaxed);
     }

@@ -84,7 +84,6 @@ pub struct Adjustment {
 impl Program {
     /// Returns whether a run of this program on `clock` starts processes on the real clock, and
     /// records their events in a trace. Labs in Go are recorded in a different way.
-    #[doc(hidden)]
     pub fn traces_processes(&self, clock: Clock, allowance: &Allowance) -> bool {
         clock == Clock::Real && allowance.processes && !self.has_go_judge()
     }

@@ -55,7 +55,6 @@ pub trait Observer: Debug + Send + Sync {
     /// Returns a copy of `request` that asks for a more detailed recording. Returns `None` if more
     /// details cannot help to explain the failure in `result`. Because failed runs are repeated in
     /// this way, runs that pass avoid the cost of the detailed recording.
-    #[doc(hidden)]
     fn explaining_request(&self, _request: &Request, _result: &RunResult) -> Option<Request> {
         None
     }
@@ -65,7 +64,6 @@ pub trait Observer: Debug + Send + Sync {
 
     /// Returns whether this observer expects to find a Raft in the run for `request`, and fails the
     /// run if that Raft violates a property.
-    #[doc(hidden)]
     fn enforces_raft_safety(&self, _request: &Request) -> bool {
         false
     }

@@ -52,13 +52,11 @@ pub struct RunResult {
     /// The HTML pages that the course's own tester wrote about a failure.
     pub pages: Vec<Vec<u8>>,
     /// The trace and the files of a failed run that started processes on the real clock.
-    #[doc(hidden)]
     pub evidence: Option<Box<Evidence>>,
 }
 
 impl RunResult {
     /// Creates the result of a run whose process was never started.
-    #[doc(hidden)]
     pub fn without_process(clock: Clock, ending: Ending) -> Self {
         Self {
             clock,
@@ -86,20 +84,17 @@ impl RunResult {
 
     /// Returns a fingerprint of the run's trace and failure. A replay uses it to check that it has
     /// reproduced this run.
-    #[doc(hidden)]
     pub fn mark(&self) -> Mark {
         Mark::of(self.record.as_ref().map(|record| &*record.trace_hash), self.failure())
     }
 
     /// Returns the failure that ended the run, if the test continued after a safety violation and
     /// then failed. In that case, the run's reported failure is the violation.
-    #[doc(hidden)]
     pub fn final_failure(&self) -> Option<&Failure> {
         self.record.as_ref()?.final_failure.as_deref()
     }
 
     /// Makes the [final failure](Self::final_failure) the reported failure, if the run has one.
-    #[doc(hidden)]
     pub fn report_final_failure(&mut self) {
         if let Some(record) = &mut self.record
             && let Some(failure) = record.final_failure.take()

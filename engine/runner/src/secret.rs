@@ -24,7 +24,6 @@ pub fn seed() -> io::Result<u64> {
 ///
 /// # Errors
 /// Fails if the variable is not a number, or if the system's random device cannot be read.
-#[doc(hidden)]
 pub fn default_seed() -> io::Result<u64> {
     let Some(value) = std::env::var_os("LAB_TEST_SEED") else { return seed() };
     let number = value.to_str().and_then(|text| text.parse().ok());

@@ -212,7 +212,6 @@ impl Holder<'_> {
     }
 
     /// Adds the CPU time of a run that has ended to the holder's [total](Self::cpu_time).
-    #[doc(hidden)]
     pub fn add_cpu_time(&self, time: Duration) {
         let mut state = self.pool.lock_state();
         let usage = state.holders.entry(self.id).or_default();
@@ -221,7 +220,6 @@ impl Holder<'_> {
 
     /// Returns the total CPU time of the holder's runs that have ended. The total includes runs
     /// whose result is not used, such as replaced attempts and cancelled runs.
-    #[doc(hidden)]
     pub fn cpu_time(&self) -> Duration {
         self.pool.lock_state().holders[&self.id].cpu_time
     }

@@ -38,7 +38,6 @@ use sha2::{Digest, Sha256};
 use crate::exit::{Result, Stop};
 use crate::signals::wait_for_lock;
 pub use programs::keep;
-#[doc(hidden)]
 pub use {
     checksums::{is_file_intact, record_checksum},
     health::{check_folder, storage_error},
@@ -80,7 +79,6 @@ static HAS_GROWN: AtomicBool = AtomicBool::new(false);
 
 /// Selects the cache of this process, and removes unused entries if its disk is nearly full. Only
 /// the first call has an effect.
-#[doc(hidden)]
 pub fn select(cache: Cache) {
     CACHE.get_or_init(|| {
         if cache.missing_disk_space() > 0 {
@@ -104,7 +102,6 @@ fn note_use() {
 
 /// Enforces the size limit after data was added to the cache. Measuring the cache takes time, so
 /// the work may be postponed until a later call or until [`close`].
-#[doc(hidden)]
 pub fn trim() {
     HAS_GROWN.store(true, Ordering::Relaxed);
     let Some((cache, next_trim)) = CACHE.get() else { return };
@@ -117,7 +114,6 @@ pub fn trim() {
 
 /// Enforces the size limit at the end of a command. Then unlocks the entries that the command has
 /// protected with [`hold_until_exit`].
-#[doc(hidden)]
 pub fn close() {
     if let Some((cache, _)) = CACHE.get().filter(|_| IS_USED.load(Ordering::Relaxed)) {
         enforce_limit(cache, true);
@@ -152,14 +148,12 @@ fn enforce_limit(cache: &Cache, waits: bool) {
 }
 
 /// Checks that the cache of this process is writable and has free space.
-#[doc(hidden)]
 pub fn check() -> Result<()> {
     CACHE.get().map_or(Ok(()), |(cache, _)| cache.check())
 }
 
 /// Returns the error for a failed step that writes to the cache. If the cache is full or read-only,
 /// the result names that cause. Otherwise the result is `stop`.
-#[doc(hidden)]
 pub fn explain(stop: Stop) -> Stop {
     let is_interrupt = stop.code > crate::exit::interrupted(0);
     if is_interrupt { stop } else { check().err().unwrap_or(stop) }

@@ -41,7 +41,6 @@ pub fn current_folder() -> exit::Result<PathBuf> {
 
 /// Writes `files` below `folder`, and creates the folders that they need. Each entry is a relative
 /// path and the file's contents.
-#[doc(hidden)]
 pub fn write_all(folder: &Path, files: &[(impl AsRef<Path>, impl AsRef<[u8]>)]) -> io::Result<()> {
     files.iter().try_for_each(|(path, contents)| {
         let file = folder.join(path);

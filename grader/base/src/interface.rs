@@ -30,7 +30,6 @@ pub trait Buildable {
     /// Returns whether the submission is rejected before it is compiled. For a rejected submission,
     /// version 1.1 of the grader hashed the error message. So [`former_hash`](Self::former_hash)
     /// cannot reproduce the hash that version 1.1 stored.
-    #[doc(hidden)]
     fn is_rejected(&self) -> bool {
         false
     }

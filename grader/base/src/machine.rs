@@ -158,7 +158,6 @@ pub fn fault(action: impl Display, reason: impl Display) -> Stop {
 
 /// Creates an error that blames the machine, because the `tool` of the Rust toolchain could not be
 /// run. The message contains the `reason` and advice.
-#[doc(hidden)]
 pub fn cannot_run_rust_tool(tool: &str, reason: impl Display) -> Stop {
     let reason = format!("{reason:#}");
     let advice = if reason.starts_with("Permission denied") {

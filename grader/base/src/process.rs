@@ -82,7 +82,6 @@ pub fn run_with(
 
 /// Like [`run_with`], but enforces a resource `budget`. The inner error is the message for a
 /// process that used too much memory or disk space.
-#[doc(hidden)]
 pub fn run_within(
     command: &mut Command,
     stdin: Stdio,

@@ -140,25 +140,21 @@ impl Interrupt {
     }
 
     /// Stops all builds and runs because a deadline has passed, as if SIGALRM had arrived.
-    #[doc(hidden)]
     pub fn time_out(&self) {
         self.stop_work(SIGALRM);
     }
 
     /// Returns whether [`time_out`](Self::time_out) has stopped the work.
-    #[doc(hidden)]
     pub fn has_timed_out(&self) -> bool {
         self.signal() == Some(SIGALRM)
     }
 
     /// Like [`signal`](Self::signal), but returns `None` after [`time_out`](Self::time_out).
-    #[doc(hidden)]
     pub fn external_signal(&self) -> Option<i32> {
         self.signal().filter(|_| !self.has_timed_out())
     }
 
     /// Calls `work` and ignores Ctrl-C until it returns, so that a debugger can use the terminal.
-    #[doc(hidden)]
     pub fn without_ctrl_c<T>(&self, work: impl FnOnce() -> T) -> T {
         self.ignores_ctrl_c.store(true, Ordering::Release);
         let result = work();

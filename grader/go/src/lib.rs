@@ -31,7 +31,6 @@ mod failure_cause;
 mod interface;
 mod observer;
 pub mod plan;
-#[doc(hidden)]
 pub mod scenarios;
 pub mod settings;
 mod wrong_value;

@@ -28,7 +28,6 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 impl Error {
     /// Creates an [`Error::Input`]. If `message` is itself an error, the text includes its chain of
     /// causes.
-    #[doc(hidden)]
     pub fn input(message: impl Display) -> Self {
         Self::Input(format!("{message:#}"))
     }

@@ -11,7 +11,6 @@ use confine::walk::{self, Walk};
 use crate::clutter::{self, is_clutter};
 
 /// Maximum number of nested folders in one path.
-#[doc(hidden)]
 pub const MAX_DEPTH: usize = 40;
 /// Maximum number of folders that a search visits.
 pub const MAX_FOLDERS: usize = 10_000;
@@ -57,7 +56,6 @@ pub fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
 }
 
 /// Returns whether the `name` of `folder` starts with a dot and the folder is not a Rust package.
-#[doc(hidden)]
 pub fn is_hidden(folder: &Path, name: &OsStr) -> bool {
     name.as_bytes().starts_with(b".") && folder.join("Cargo.toml").symlink_metadata().is_err()
 }
@@ -71,7 +69,6 @@ pub fn files_below(folder: &Path) -> Vec<PathBuf> {
 
 /// Like [`files_below`], but skips the entries for which `is_skipped` returns `true`, instead of
 /// the files that systems and tools generate. Hidden folders are always skipped.
-#[doc(hidden)]
 pub fn files_without(folder: &Path, is_skipped: fn(&walk::Entry) -> bool) -> Vec<PathBuf> {
     let is_visible = |entry: &walk::Entry| !is_hidden(&entry.path, entry.name());
     let walker = Walk::new(folder, Links::Refused)

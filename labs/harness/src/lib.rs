@@ -69,7 +69,6 @@ mod dispatch;
 mod execute;
 #[cfg(feature = "json-lines")]
 mod external_servers;
-#[doc(hidden)]
 pub mod here;
 mod judge;
 mod labs;
@@ -86,17 +85,13 @@ mod work;
 
 use std::process::ExitCode;
 
-#[doc(hidden)]
 pub use contracts::Submission;
-#[doc(hidden)]
 pub use labkit::Lab;
 use labkit::{Explorer, Scenario, Suite};
 pub use labs::BUILT_IN;
 use node::Make;
-#[doc(hidden)]
 pub use protocol::test_setup::LINKED_MARKER;
 use shared_features as _;
-#[doc(hidden)]
 pub use work::Work;
 
 /// Runs the harness as the `main` function of a submission's test binary.
@@ -122,7 +117,6 @@ pub fn main_for_toolkit_tests(labs: &'static [Lab], submission: fn() -> Submissi
 
 /// Returns whether this process would judge tests without the setup that `grader` writes for a
 /// package.
-#[doc(hidden)]
 pub fn lacks_setup() -> bool {
     let markers = [protocol::RUN_MARKER, protocol::ROLE_MARKER, protocol::test_setup::SETUP_MARKER];
     markers.iter().all(|name| std::env::var_os(name).is_none())

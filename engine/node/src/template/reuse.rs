@@ -30,7 +30,6 @@ struct RunArgs<'a> {
 /// Runs a fork server like [`fork_runs`](super::fork_runs), but each new process shares the
 /// server's memory and calls `run`. `run` must exit the process. This function returns only if the
 /// system does not support this mode, before any request has been read.
-#[doc(hidden)]
 pub fn serve_in_own_memory(control: &UnixStream, run: &dyn Fn()) {
     // Disable huge pages, because a huge page would have to be restored as a whole.
     let _ = rustix::thread::disable_transparent_huge_pages(true);

@@ -35,10 +35,8 @@ pub struct Turn {
     /// The `Probe` of this run, if any. A probe is an instruction to change the run or to trace it
     /// in more detail. The judge converts the probe's times to the node's clock. That clock may
     /// drift, so the judge resends the probe in every turn.
-    #[doc(hidden)]
     pub probe: Option<Probe>,
     /// Specifies whether and where the node's threads stall.
-    #[doc(hidden)]
     pub stall_mode: StallMode,
 }
 
@@ -223,14 +221,11 @@ pub enum Output {
         body: Vec<u8>,
     },
     /// A thread step that was recorded for a `Probe::Watch`.
-    #[doc(hidden)]
     Step(ThreadStep),
     /// A mistake that the node observed, such as a call to an RPC method that does not exist. The
     /// mistake may explain a later failure.
-    #[doc(hidden)]
     Clue(Clue),
     /// A place that a thread has reached for the first time, or at which a thread has stalled.
-    #[doc(hidden)]
     Stall(StallReport),
 }
 

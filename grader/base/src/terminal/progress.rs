@@ -194,7 +194,6 @@ impl Activity {
     }
 
     /// Prints a note that stays on the screen.
-    #[doc(hidden)]
     pub fn note(&self, text: &str) {
         self.spinner.line(&format!("note: {text}"));
     }

@@ -88,20 +88,17 @@ use std::io::{self, BufRead, Write};
 use std::rc::Rc;
 
 use activity::Activity;
-#[doc(hidden)]
 pub use dialect::Dialect;
 use event_log::EventLog;
 use groups::Groups;
 use operations::WholeValues;
 use participants::Participants;
-#[doc(hidden)]
 pub use played::Played;
 use protocol::{Failure, LogFocus, Watched};
 pub use record::{Class, Hook};
 use record::{OwnedRecord, Record, RecordKind, RecordReader};
 use sample::Sample;
 pub use stalls::Stalls;
-#[doc(hidden)]
 pub use standstill::Standstill;
 
 /// The results of the Raft checkers for one run.
@@ -134,26 +131,20 @@ pub struct Review {
     /// trace was requested, or if the recording shows no wrong or missing answer.
     pub explanation: Vec<String>,
     /// The part of the log that contains the operations in `explanation`.
-    #[doc(hidden)]
     pub log_focus: Option<LogFocus>,
     /// The last change in the run, if the clients made no progress afterwards. `None` if no trace
     /// was requested, or if `explanation` is not empty.
-    #[doc(hidden)]
     pub standstill: Option<Standstill>,
     /// A line about the server with the largest Raft state, for a test that rejects that size.
-    #[doc(hidden)]
     pub largest_log: Option<String>,
     /// The history and statistics of the exploration scenario, if the run executed a scenario.
-    #[doc(hidden)]
     pub played: Played,
     /// The naming and numbering conventions that were used to parse the run's Raft messages.
-    #[doc(hidden)]
     pub dialect: Dialect,
 }
 
 /// Specifies where the `Dialect` (the submission's naming and numbering conventions) for parsing a
 /// run comes from.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inference<'a> {
@@ -271,7 +262,6 @@ impl RunAnalyzer {
 ///
 /// # Errors
 /// Returns an error if the trace cannot be written.
-#[doc(hidden)]
 pub fn review(
     recording: &mut dyn BufRead,
     trace: Option<&mut dyn Write>,

@@ -37,7 +37,6 @@ const AFTER_REFUSAL: &str = "A refused `Put` changes nothing, so check which ver
     sends";
 
 /// A description of the last change in a run, and of what the clients did afterwards.
-#[doc(hidden)]
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Standstill {

@@ -189,7 +189,6 @@ impl<'a> GoBuilder<'a> {
 
     /// Returns a builder whose compiler errors do not quote any test whose ID matches a pattern in
     /// `hidden_tests`.
-    #[doc(hidden)]
     #[must_use]
     pub fn hiding(self, hidden_tests: Vec<Regex>) -> Self {
         Self { hidden_tests, ..self }

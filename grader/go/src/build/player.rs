@@ -32,7 +32,6 @@ impl GoBuilder<'_> {
     ///
     /// If the submission has no suitable Raft, or the Raft does not build, every run reports this
     /// problem. The harness's `unbuilt` field then contains the error.
-    #[doc(hidden)]
     pub fn player(&self, submission: &GoPackage, tests: &Catalogue) -> Result<Harness> {
         let unplayable = |failure: Failure, stop: Stop| {
             let harness =

@@ -226,7 +226,6 @@ impl Course {
     /// Returns the paths and contents of the course's starter files in the tested package. A
     /// starter file has comments that ask students to write code. The course has probably forgotten
     /// to remove these files.
-    #[doc(hidden)]
     pub fn skeletons(&self) -> BTreeMap<PathBuf, String> {
         let mut files = self.editable_files();
         files.retain(|_, text| skeleton::asks_for_code(text));
@@ -236,7 +235,6 @@ impl Course {
     /// Returns the files in the student's folder `package` that are replaced by course files with
     /// different code. [Starter files](Self::skeletons) are not included, because they affect every
     /// student.
-    #[doc(hidden)]
     pub fn overwritten(&self, package: &Path) -> Vec<PathBuf> {
         let finished_files =
             self.editable_files().into_iter().filter(|(_, text)| !skeleton::asks_for_code(text));

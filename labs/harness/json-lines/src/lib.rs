@@ -56,13 +56,11 @@ use std::sync::Arc;
 use labapi::Submission;
 
 pub use bridge::{Launcher, Mode};
-#[doc(hidden)]
 pub use short_timers::ShortTimer;
 pub use transcript::Lives;
 
 /// Path of this crate's source folder, as it appears in the thread locations that the runtime
 /// reports.
-#[doc(hidden)]
 pub const SOURCES: &str = "labs/harness/json-lines/src/";
 
 /// Returns a submission whose servers are external processes started by `launcher`.

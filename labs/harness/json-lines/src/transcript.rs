@@ -102,7 +102,6 @@ impl Lives {
 
     /// Returns a very short timer that has expired many times, or `None` if the run has no such
     /// timer.
-    #[doc(hidden)]
     pub fn short_timer(&self) -> Option<ShortTimer> {
         self.lock().short_timers.most_suspicious()
     }

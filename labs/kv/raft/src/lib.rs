@@ -5,5 +5,4 @@
 //! registry.
 
 pub use raft::Server;
-#[doc(hidden)]
 pub use raft::timing;

@@ -47,7 +47,6 @@ impl Checkers {
 
     /// Returns hints about which state (vote, term or log entries) the servers seem to forget. The
     /// hints are based on the departures from Figure 2 so far.
-    #[doc(hidden)]
     pub fn leads_so_far(&self) -> Vec<Lead> {
         let to_lead = |(property, _): &(Property, ServerId)| match property {
             Property::OneVoteATerm => Some(Lead::ForgottenVote),

@@ -16,7 +16,6 @@ use crate::{Checkers, LogIndex, ServerId, Term};
 
 impl Checkers {
     /// Returns whether `sender` only forwards `request` for another server.
-    #[doc(hidden)]
     pub fn is_forwarded(&self, sender: ServerId, request: &Request<'_>) -> bool {
         match request {
             _ if self.has_unreliable_ids => false,

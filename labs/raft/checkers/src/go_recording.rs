@@ -7,7 +7,6 @@ use crate::traffic::Request;
 use crate::violation::{SafetyResult, Violation};
 use crate::{Checkers, LogIndex, ServerId, Term};
 
-#[doc(hidden)]
 impl Checkers {
     /// Checks a request that `server` sent after it had crashed. The request shows the log that the
     /// server had as leader, and says nothing about its next incarnation.

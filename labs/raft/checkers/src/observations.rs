@@ -355,7 +355,6 @@ impl Checkers {
     }
 
     /// Like [`applied_wrongly`](Self::applied_wrongly), for a snapshot that ends at `index`.
-    #[doc(hidden)]
     pub fn restored_wrongly(&mut self, server: ServerId, index: LogIndex) {
         self.history.add(server, EventKind::RestoresSnapshot { index });
     }

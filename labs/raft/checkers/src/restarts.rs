@@ -16,7 +16,6 @@ impl Checkers {
     /// Records that `server` restarts with empty storage. Returns a debugging hint if the server
     /// had state to persist, because it had voted for another server, been leader, or acknowledged
     /// an entry.
-    #[doc(hidden)]
     pub fn restores_nothing(&mut self, server: ServerId) -> Option<Clue> {
         (self.servers[server].terms.binding > 0).then(|| {
             self.unsaved_servers.insert(server);
@@ -25,7 +24,6 @@ impl Checkers {
     }
 
     /// Returns whether any server has restarted or has received a snapshot.
-    #[doc(hidden)]
     pub fn may_have_restored(&self) -> bool {
         self.servers.iter().any(|state| state.incarnation > 1 || state.received_snapshot.is_some())
     }

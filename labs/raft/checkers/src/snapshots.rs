@@ -184,7 +184,6 @@ impl Checkers {
 
     /// Describes the entries that `server` has kept although they conflict with its snapshot, if
     /// the server has revealed such entries.
-    #[doc(hidden)]
     pub fn describe_kept_conflict(&self, server: ServerId) -> Option<Explanation> {
         let facts = self.servers.get(server)?.kept_conflict.clone()?;
         Some(Explanation::new(facts, Part::InstallingSnapshots.advise(DISCARD_CONFLICTING_LOG)))

@@ -114,7 +114,6 @@ impl Checkers {
 
     /// Returns the latest leader, if it keeps sending heartbeats and has committed its whole log. A
     /// service that waits then does not wait for Raft's replication.
-    #[doc(hidden)]
     pub fn idle_leader(&self) -> Option<ServerId> {
         let (server, term) = self.latest_winner().filter(|_| self.sees_votes_and_entries())?;
         let leader = &self.leaders[&term];

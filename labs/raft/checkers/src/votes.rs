@@ -17,7 +17,6 @@ use crate::traffic::Position;
 
 impl Checkers {
     /// Returns the candidate that `voter` was observed to vote for in `term`, if any.
-    #[doc(hidden)]
     pub fn vote_in(&self, voter: ServerId, term: Term) -> Option<ServerId> {
         self.servers[voter].votes.get(&term).map(|vote| vote.candidate)
     }
