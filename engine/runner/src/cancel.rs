@@ -101,7 +101,7 @@ impl CancelToken {
 
     /// Counts the run in the process `group` as active until the returned guard is dropped. Drop
     /// the guard before reaping the group's leader, because the kernel may then reuse the ID.
-    pub(crate) fn track_run(&self, group: Pid) -> TrackedRun<'_> {
+    pub fn track_run(&self, group: Pid) -> TrackedRun<'_> {
         self.0.active_runs().push(group);
         TrackedRun { token: &self.0, group }
     }
@@ -114,14 +114,14 @@ impl CancelToken {
 
 /// A guard that counts a run as active until the guard is dropped. The time that a run loses to the
 /// machine's load is divided by the number of active runs, and added to [`CancelToken::lost`].
-pub(crate) struct TrackedRun<'a> {
+pub struct TrackedRun<'a> {
     token: &'a Inner,
     group: Pid,
 }
 
 impl TrackedRun<'_> {
     /// Records time in which the run was suspended or waiting for a CPU.
-    pub(crate) fn add_lost_time(&self, lost: Duration) {
+    pub fn add_lost_time(&self, lost: Duration) {
         let part = lost / self.token.active_runs().len() as u32;
         self.token.lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
     }

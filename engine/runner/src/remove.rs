@@ -17,7 +17,7 @@ use rustix::io::Errno;
 ///
 /// # Errors
 /// Fails if an entry cannot be removed, for example because it was created or changed concurrently.
-pub(crate) fn remove_folder(folder: &Path) -> io::Result<()> {
+pub fn remove_folder(folder: &Path) -> io::Result<()> {
     let name = CString::new(folder.as_os_str().as_encoded_bytes())?;
     let top = force_open_folder(CWD, &name)?;
     let mut move_count = 0;

@@ -22,7 +22,7 @@ pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
 pub const MOST_LOST: u32 = 4;
 
 /// Returns the maximum time by which the time limit `limit` is extended. See [`MOST_LOST`].
-pub(crate) fn max_lost_time(limit: Duration) -> Duration {
+pub fn max_lost_time(limit: Duration) -> Duration {
     limit.saturating_mul(MOST_LOST)
 }
 

@@ -22,7 +22,7 @@ use crate::Allowance;
 
 /// A resource limit that a run has exceeded, with the measured usage. All values are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Excess {
+pub enum Excess {
     /// The run exceeded its memory limit.
     Memory { used: u64, limit: u64 },
     /// The run exceeded its disk limit. `used` is a lower bound on the bytes in use, or `None` if
@@ -38,7 +38,7 @@ const GROUP_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Measures the resource usage of one run.
 #[derive(Debug)]
-pub(crate) struct UsageMeter<'a> {
+pub struct UsageMeter<'a> {
     leader: Pid,
     allowance: &'a Allowance,
     scratch: Option<&'a Path>,
@@ -46,7 +46,7 @@ pub(crate) struct UsageMeter<'a> {
 
 impl<'a> UsageMeter<'a> {
     /// Creates a meter for the process group of `leader`. `scratch` is the run's temporary folder.
-    pub(crate) fn new(leader: Pid, allowance: &'a Allowance, scratch: Option<&'a Path>) -> Self {
+    pub fn new(leader: Pid, allowance: &'a Allowance, scratch: Option<&'a Path>) -> Self {
         Self { leader, allowance, scratch }
     }
 
@@ -56,7 +56,7 @@ impl<'a> UsageMeter<'a> {
     }
 
     /// Returns the memory or disk limit that the run currently exceeds, if any.
-    pub(crate) fn exceeded_limit(&self) -> Option<Excess> {
+    pub fn exceeded_limit(&self) -> Option<Excess> {
         let Allowance { memory_bytes, disk_bytes, .. } = *self.allowance;
         if let Some(limit) = memory_bytes {
             let used = self.memory_bytes();
@@ -79,7 +79,7 @@ impl<'a> UsageMeter<'a> {
     }
 
     /// Returns the ID of the run's main process.
-    pub(crate) fn leader(&self) -> Pid {
+    pub fn leader(&self) -> Pid {
         self.leader
     }
 
@@ -95,14 +95,14 @@ impl<'a> UsageMeter<'a> {
 
     /// Returns whether all threads of the run are sleeping, so that no thread is runnable, waiting
     /// for a disk or suspended.
-    pub(crate) fn is_asleep(&self) -> bool {
+    pub fn is_asleep(&self) -> bool {
         let mut threads = self.process_ids().into_iter().flat_map(ProcessStat::for_threads);
         threads.all(|thread| !matches!(thread.state, 'R' | 'D' | 'T' | 't'))
     }
 
     /// Returns the CPU time of the run's processes, including the exited children that they have
     /// waited for.
-    pub(crate) fn cpu_time(&self) -> Duration {
+    pub fn cpu_time(&self) -> Duration {
         self.process_stats().map(|process| process.total_cpu_time()).sum()
     }
 
@@ -240,7 +240,7 @@ fn ignore_not_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 }
 
 /// Formats a number of bytes for users, such as `2 GiB` or `2.01 GiB`.
-pub(crate) fn format_bytes(bytes: u64) -> String {
+pub fn format_bytes(bytes: u64) -> String {
     format!("{:.2}", ByteSize::b(bytes).display().iec()).replace(".00 ", " ")
 }
 

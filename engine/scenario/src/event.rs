@@ -305,7 +305,7 @@ impl Action {
 impl Victim {
     /// Returns whether this target exists in a cluster with the given numbers of servers and
     /// clients.
-    pub(crate) fn exists_in(self, servers: usize, clients: usize) -> bool {
+    pub fn exists_in(self, servers: usize, clients: usize) -> bool {
         match self {
             Self::Server(server) => server < servers,
             Self::Client(client) => client < clients,

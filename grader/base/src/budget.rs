@@ -8,11 +8,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use protocol::Clock;
+use runner::stall::{self, max_lost_time};
+use runner::usage::{Excess, UsageMeter, format_bytes};
+use runner::{Allowance, CancelToken};
 use rustix::process::Pid;
-
-use crate::stall::{self, max_lost_time};
-use crate::usage::{Excess, UsageMeter, format_bytes};
-use crate::{Allowance, CancelToken};
 
 /// The limit that a process group has exceeded.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use protocol::Request;
-
-use crate::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
+use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
 
 /// Tries to explain the failure in `result` by running `request` again with a more detailed
 /// recording. The program's observer decides whether a second run can help. The verdict never

@@ -7,17 +7,16 @@ use std::time::Duration;
 
 use confine::owner::Owner;
 use confine::place::{is_own_user, temp_folders};
+use runner::remove_folder;
 use rustix::io::Errno;
 use rustix::process::{getpid, test_kill_process};
-
-use crate::remove::remove_folder;
 
 /// Age at which a file is removed although it is unknown whether its owner still runs.
 const MAX_FOREIGN_AGE: Duration = Duration::from_hours(30 * 24);
 
 /// Removes the current user's temporary files whose process has ended. Errors are ignored, because
 /// a later command tries again.
-pub fn remove_abandoned() {
+pub(crate) fn remove_abandoned() {
     for folder in temp_folders() {
         remove_if(&folder, is_abandoned);
     }
@@ -25,7 +24,7 @@ pub fn remove_abandoned() {
 
 /// Removes the temporary files of this process. Call this if the process ends without running its
 /// destructors.
-pub fn remove_own() {
+pub(crate) fn remove_own() {
     for folder in temp_folders() {
         remove_if(&folder, |owner, _| owner == Owner::Local(getpid()));
     }

@@ -12,6 +12,11 @@
 //! | [`cache`] | the build cache, which also contains logs, and its size limit |
 //! | [`machine`] | checks that the machine has the required resources |
 //! | [`process`] | runs a subprocess and reads its output line by line |
+//! | [`budget`] | enforces limits on a compiler, or on a submission's code outside a run |
+//! | [`parallel`] | a pool of worker threads |
+//! | [`session_delay`] | measures how much a busy machine delays all runs together |
+//! | [`explanation`] | repeats a failed run with a more detailed recording |
+//! | `leftovers` | removes the temporary folders of a process that was killed |
 //! | [`signals`] | handles Ctrl-C, SIGTERM and SIGHUP |
 //! | [`terminal`] | prints messages and reports, and draws progress bars and spinners |
 //! | [`settings`] | parses values in the settings file |
@@ -26,16 +31,21 @@
 )]
 #![allow(clippy::missing_errors_doc, reason = "a `Stop` says itself why the command ends")]
 
+pub mod budget;
 pub mod cache;
 pub mod diagnosis;
 pub mod duration;
 pub mod exit;
+pub mod explanation;
 pub mod files;
 pub mod harness;
 pub mod interface;
+mod leftovers;
 pub mod machine;
+pub mod parallel;
 pub mod process;
 pub mod refusal;
+pub mod session_delay;
 pub mod settings;
 pub mod signals;
 pub mod terminal;

@@ -178,7 +178,7 @@ pub fn check() -> Result<()> {
     crate::cache::check_restarts()?;
     REQUIRED_LIMITS.iter().try_for_each(RequiredLimit::check)?;
     check_threads(MIN_THREADS)?;
-    runner::leftovers::remove_abandoned();
+    crate::leftovers::remove_abandoned();
     check_folder(&std::env::temp_dir())
 }
 

@@ -5,8 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
-
-use crate::shares::cores;
+use runner::shares::cores;
 
 /// A progress message that the worker pool delivers to the calling thread. `J` is the job type, and
 /// `R` is the result type.

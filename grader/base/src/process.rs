@@ -7,9 +7,9 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use crate::budget::{Budget, Overrun};
 use confine::children::{self, Registered};
 use crossbeam_channel::{Sender, after, bounded, never, select, tick};
-use runner::budget::{Budget, Overrun};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::signals::Interrupt;

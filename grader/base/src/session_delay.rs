@@ -14,10 +14,9 @@ use std::time::{Duration, Instant};
 
 use confine::process_stat::ProcessStat;
 use confine::process_tree::own_tree;
+use runner::stall;
 use rustix::thread::gettid;
 use rustix::time::{ClockId, clock_gettime};
-
-use crate::stall;
 
 /// Time between two samples.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);

@@ -61,7 +61,7 @@ pub fn wait_for_lock(mut try_lock: impl FnMut() -> Result<(), TryLockError>) -> 
 pub fn abandon_work() {
     confine::children::end_all();
     terminal::keys::give_back();
-    runner::leftovers::remove_own();
+    crate::leftovers::remove_own();
 }
 
 fn exit_immediately(signal: i32) -> ! {

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use grader_base::harness::UNGRADED_TESTS;
+use grader_base::session_delay::DelayMeter;
 use jiff::Timestamp;
 use protocol::{Clock, Isolation, NodeCommand, SuiteInfo, SuiteKind};
 use reports::remarks::{Note, Subject};
 use reports::score::Flaky;
 use reports::{Aggregate, Report, SourceCheck, part};
-use runner::session_delay::DelayMeter;
 use runner::shares::{Holder, Load};
 use runner::{CancelToken, Program};
 

@@ -166,7 +166,13 @@ fn run_and_explain(
     if result.failure().is_some() {
         grader_base::cache::restart_if_programs_are_damaged();
     }
-    runner::explain_failure(program, request, allowance, interrupt.cancel(), &mut result);
+    grader_base::explanation::explain_failure(
+        program,
+        request,
+        allowance,
+        interrupt.cancel(),
+        &mut result,
+    );
     Ok(result)
 }
 

@@ -12,8 +12,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use confine::{Limits, Rules, Sandbox, children};
+use grader_base::budget::Budget;
 use protocol::{Catalogue, Offer, PROTOCOL, SuiteInfo, cut, harmless};
-use runner::budget::Budget;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

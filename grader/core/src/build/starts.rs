@@ -18,10 +18,10 @@ use std::process::Stdio;
 use confine::place::open_folder;
 use confine::walk::Entry;
 use confine::{Limits, Rules, children};
+use grader_base::budget::Budget;
 use grader_base::work::{self, Files};
 use protocol::{Clock, GREETING, NodeCommand};
 use runner::Program;
-use runner::budget::Budget;
 
 use super::builder::RustBuilder;
 use super::{Harness, conversation, servers};

@@ -13,6 +13,7 @@
 //! | `guide` | chooses the next run: a random one, or a mutation of an earlier run |
 //! | [`findings`] | collects the results of the runs |
 //! | [`shrink`] | finds the smallest run that fails in the same way |
+//! | `reductions` | proposes smaller variants of a scenario |
 //! | [`progress`] | displays the progress |
 //! | [`reporting`] | builds the report of an exploration |
 //! | [`shards`] | merges the findings of several machines |
@@ -24,6 +25,7 @@ pub mod graded;
 mod guide;
 pub mod plan;
 pub mod progress;
+mod reductions;
 pub mod reporting;
 pub mod runs;
 pub mod shards;

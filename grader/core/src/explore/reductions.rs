@@ -10,8 +10,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::event::{Action, Event, Millis, Victim};
-use crate::{Network, Scenario};
+use scenario::{Action, Event, Millis, Network, Scenario, Victim};
 
 /// Returns a measure of the scenario's size, which every shrinking candidate reduces.
 ///
@@ -25,7 +24,7 @@ use crate::{Network, Scenario};
 ///    simplified;
 /// 6. the end time in milliseconds;
 /// 7. the sum of the event times in milliseconds.
-pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
+fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
         Action::Submit { to: Victim::All | Victim::Others, .. }
@@ -53,7 +52,7 @@ pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) 
 /// if the scenario already ends by then.
 ///
 /// Later events cannot have caused the failure, so the same seed still fails at the same time.
-pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
+pub(super) fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
     let until = Millis(seen.0.saturating_add(1));
     if until >= scenario.until {
         return None;
@@ -67,7 +66,10 @@ pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
 ///
 /// `boldness` is the maximum number of consecutive events that are removed at once. A value of 0 is
 /// treated as 1.
-pub fn candidates(scenario: &Scenario, boldness: usize) -> impl Iterator<Item = Scenario> + '_ {
+pub(super) fn candidates(
+    scenario: &Scenario,
+    boldness: usize,
+) -> impl Iterator<Item = Scenario> + '_ {
     with_fewer_servers(scenario)
         .chain(without_events(scenario, boldness))
         .chain(with_fewer_conditions(scenario))
@@ -243,13 +245,19 @@ fn with_shorter_times(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '
 
 #[cfg(test)]
 mod tests {
+    use scenario::{OptionalFault, Options};
+
     use super::*;
-    use crate::Options;
 
     #[test]
     fn every_shrink_candidate_is_a_smaller_valid_scenario() {
-        for seed in 0..40 {
-            let scenario = Scenario::draw(seed, &Options::test_variant(seed));
+        let faults = OptionalFault::ALL_WITH_STALL.into();
+        let all_faults = Options { faults, snapshots: true, ..Options::default() };
+        let with_clients =
+            Options { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all_faults.clone() };
+        let variants = [Options::default(), all_faults, with_clients];
+        for (seed, options) in (0..40).zip(variants.iter().cycle()) {
+            let scenario = Scenario::draw(seed, options);
             for candidate in candidates(&scenario, seed as usize) {
                 assert!(size(&candidate) < size(&scenario), "{candidate}\nof\n{scenario}");
                 assert_eq!(candidate.to_string().parse(), Ok(candidate));

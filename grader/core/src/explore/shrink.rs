@@ -14,11 +14,12 @@ use std::time::{Duration, Instant};
 
 use reports::groups::Key;
 use runner::{CancelToken, RunResult};
-use scenario::{Millis, Scenario, shrink};
+use scenario::{Millis, Scenario};
 
 use super::findings::RunFailure;
 use super::plan::ShrinkBudget;
 use super::progress::show_shrink_progress;
+use super::reductions;
 use super::runs::{ExploreWorkers, RunSpec};
 use crate::terminal::Progress;
 
@@ -132,7 +133,7 @@ impl Shrinker<'_> {
         let failure_time_s = self.best.record.as_ref().map(|record| record.virtual_s);
         let truncated = failure_time_s.and_then(|failure_time_s| {
             let failure_time = Millis((failure_time_s * 1000.0).ceil() as u32);
-            shrink::up_to(&self.best.spec.scenario, failure_time)
+            reductions::up_to(&self.best.spec.scenario, failure_time)
         });
         truncated.is_some_and(|truncated| self.try_scenario(truncated))
     }
@@ -166,7 +167,7 @@ impl Shrinker<'_> {
     /// depend on the parallelism or on which run finishes first.
     fn step(&mut self, round: ShrinkRound) -> bool {
         let current = self.best.spec.clone();
-        let candidates = shrink::candidates(&current.scenario, self.max_removed_events)
+        let candidates = reductions::candidates(&current.scenario, self.max_removed_events)
             .take(round.max_candidates);
         let has_policies = self.workers.has_policies;
         let candidates = candidates.flat_map(|smaller| {

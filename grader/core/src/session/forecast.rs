@@ -6,13 +6,13 @@
 
 use std::time::Duration;
 
+use grader_base::session_delay::{DelayMeter, Reading};
 use protocol::{Cause, Clock};
 use reports::Report;
 use reports::model::TestReport;
 use reports::remarks::Subject;
 use reports::units::plural;
 use runner::RunResult;
-use runner::session_delay::{DelayMeter, Reading};
 
 use super::Session;
 use super::deadline::Deadline;

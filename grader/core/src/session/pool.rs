@@ -5,8 +5,8 @@ use std::cell::Cell;
 use std::sync::RwLock;
 use std::time::Duration;
 
+use grader_base::parallel;
 use protocol::{Clock, Failure, FailureKind, Request};
-use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::solo_run::SoloRuns;
 use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once, stall};
@@ -190,8 +190,13 @@ fn explain<W: RunSource>(
     let Ok(nonce) = runner::secret::nonce() else { return Duration::ZERO };
     let start = stall::now();
     let request = work.request(job, nonce);
-    let cpu_time =
-        runner::explain_failure(work.program(job), &request, &work.allowance(job), cancel, result);
+    let cpu_time = grader_base::explanation::explain_failure(
+        work.program(job),
+        &request,
+        &work.allowance(job),
+        cancel,
+        result,
+    );
     shares.refund(stall::elapsed(start));
     cpu_time
 }

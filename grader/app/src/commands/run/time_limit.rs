@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
+use grader_base::session_delay::DelayMeter;
 use reports::Report;
 use reports::remarks::Subject;
-use runner::session_delay::DelayMeter;
 
 use super::RunCommand;
 use crate::build;

@@ -10,10 +10,10 @@ use std::time::Duration;
 use confine::files::Links;
 use confine::walk::Walk;
 use confine::{Job, Rules, Sandbox, children};
+use grader_base::budget::Budget;
 use grader_base::harness::TOOL_LIMITS;
 use grader_go::build::library;
 use protocol::{NodeCommand, cut};
-use runner::budget::Budget;
 
 use super::sanitize_output;
 use crate::exit::{Result, Stop};

@@ -6,10 +6,10 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use grader_base::parallel::{self, Message};
 use protocol::probe::{Probe, ThreadStep};
 use protocol::{Failure, Request};
 use reports::units::plural;
-use runner::parallel::{self, Message};
 use runner::{RunResult, run_once};
 
 use super::curve::{FailureCurve, FailureTally, RateJump};
