@@ -19,9 +19,9 @@ use class_ledger::grade::Need;
 use class_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Work, WorkKind};
 use class_ledger::history::{History, short};
 use class_ledger::ledger::Ledger;
+use grader_base::parallel;
 use grader_core::plan::submission::Source as Package;
 use reports::class::{HandedIn, Topic};
-use runner::parallel;
 
 use crate::copies::CopyStore;
 use crate::exit::{Result, Stop};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use class_ledger::grade::{Grade, Need};
 use class_ledger::hand_in::{Assumptions, HandInId};
+use grader_base::parallel;
 use reports::units::plural;
-use runner::parallel;
 
 use crate::class::{DecidedClass, record_result};
 use crate::examiner::Examiner;

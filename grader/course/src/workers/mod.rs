@@ -8,9 +8,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, bounded, select};
+use grader_base::parallel;
+use grader_base::session_delay::DelayMeter;
 use runner::CancelToken;
-use runner::parallel;
-use runner::session_delay::DelayMeter;
 use runner::shares::{Holder, Shares};
 
 use crate::exit::{Result, SETUP, Stop};

@@ -164,7 +164,7 @@ fn slim_uploads(
     let mut unpacked: Vec<_> = extractions.iter_mut().collect();
     unpacked.retain(|(name, extraction)| !name.is_empty() && extraction.refusal.is_none());
     let items: Vec<PathBuf> = unpacked.iter().map(|(name, _)| folder.join(name)).collect();
-    let original_hashes = runner::parallel::map(&items, |item| {
+    let original_hashes = grader_base::parallel::map(&items, |item| {
         // The item may itself be a download with the uploads of many students. Leave such an item
         // unchanged, so that these uploads keep their Git history.
         if is_download(item, true) { None } else { slim::slim_item(item, store) }

@@ -14,7 +14,7 @@ use super::shared::SharedFiles;
 use crate::files::{self, Links};
 use crate::{Error, Result, lookup, stored};
 use confine::walk::{self, Walk};
-use runner::parallel;
+use grader_base::parallel;
 
 /// The version of the unpacking code. It is saved with each unpacked folder, together with the
 /// version of the source (see [`Workspace::fill`]). Increase the number if a code change makes an
