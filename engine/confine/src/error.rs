@@ -8,7 +8,6 @@ type LibraryError = Box<dyn std::error::Error + Send + Sync>;
 
 /// An error in one of the steps that confine a process.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// The `no_new_privs` flag could not be set, so the process could gain new privileges.
     #[error("cannot prevent the process from gaining new privileges (`no_new_privs`): {0}")]

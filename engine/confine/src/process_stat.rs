@@ -12,7 +12,6 @@ const TICK_MS: u64 = 10;
 
 /// The state of a process or a thread, as the kernel reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProcessStat {
     /// ID of the process or the thread.
     pub id: Pid,

@@ -54,7 +54,6 @@ pub struct Protection {
 
 /// The reason why a protection is not enforced.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum NotInForce {
     /// The sandbox is disabled with [`Mode::Off`](crate::Mode::Off).
     #[error("the sandbox is disabled")]
@@ -68,10 +67,6 @@ pub enum NotInForce {
     /// The subprocess that tests the machine's sandbox features did not return a result.
     #[error("cannot detect whether this machine supports the protection: {0}")]
     Untested(String),
-    /// The operating system is not Linux. This reason never occurs, because the toolkit builds only
-    /// on Linux. The variant is part of the released interface.
-    #[error("only Linux is supported")]
-    OtherSystem,
     /// The kernel refused the protection. The string is the message of the [`Error`](crate::Error).
     #[error("{0}")]
     Refused(String),

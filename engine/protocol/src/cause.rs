@@ -13,7 +13,6 @@ use serde::{Deserialize, Serialize};
 /// variants therefore justify at most a retry of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Cause {
     /// The run reached a limit on real resources, such as wall-clock time, CPU time, memory or disk
     /// usage.

@@ -15,7 +15,6 @@ pub const MIN_DISTURBANCE: Duration = Duration::from_millis(50);
 
 /// One measurement of a run's lost time, which is the delay that the machine's load has caused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LostTime {
     /// Number of measurements so far.
     pub measurements: u64,

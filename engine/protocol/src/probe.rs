@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 /// nanoseconds since the start of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Probe {
     /// Repeats the original run up to a given time, and then continues with different random
     /// numbers.
@@ -43,7 +42,6 @@ impl Probe {
 /// One step of a thread. At this step, the thread executed a line of the submission's code that
 /// locks, waits, sends or does a similar operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ThreadStep {
     /// The time of the step, in simulated nanoseconds since the start of the run.
     pub at_ns: u64,

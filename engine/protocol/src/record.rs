@@ -87,7 +87,6 @@ impl Watched {
 /// that target the bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Lead {
     /// A server has changed or lost its vote.
     ForgottenVote,
@@ -100,7 +99,6 @@ pub enum Lead {
 /// The part of a run's log that shows the cause of its failure. Reports print the command that
 /// narrows the log to this part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LogFocus {
     /// The key of the operations that show the failure. The key is empty if they have none.
     pub key: String,

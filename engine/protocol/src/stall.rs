@@ -9,7 +9,6 @@ use crate::probe::ThreadStep;
 
 /// Specifies what the threads of a simulation do when they reach a place.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum StallMode {
     /// The places are ignored.
     #[default]
@@ -27,7 +26,6 @@ pub enum StallMode {
 
 /// A node's report about a place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum StallReport {
     /// A thread of the node has reached this place for the first time.
     Reached(String),

@@ -13,7 +13,6 @@ static ACTIVE_RUNS: Mutex<Vec<Arc<ActiveRun>>> = Mutex::new(Vec::new());
 
 /// A run that has started and has not finished yet.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ActiveRun {
     /// Full ID of the run's test.
     pub test: String,

@@ -19,7 +19,6 @@ const MAX_FOLDER_BYTES: u64 = 16 << 20;
 
 /// The trace and the files that a failed run has left.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Evidence {
     /// The contents of the trace file. Empty if the run wrote no trace, or if the caller requested
     /// the trace in a file of its own.

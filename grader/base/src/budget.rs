@@ -15,7 +15,6 @@ use rustix::process::Pid;
 
 /// The limit that a process group has exceeded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Overrun {
     /// The process group has exceeded its time limit.
     Time,

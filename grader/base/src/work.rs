@@ -26,7 +26,6 @@ const MIN_ENTRY_LIMIT: usize = 10_000;
 
 /// Rules that select the files to read from a submission, with limits on their number and size.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct Rules<'a> {
     /// Predicate that returns whether to read a file or to descend into a folder.
     pub takes: &'a dyn Fn(&Entry) -> bool,
@@ -58,7 +57,6 @@ impl Default for Rules<'_> {
 
 /// A file of a submission that has been read into memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct File {
     /// The file's content.
     pub bytes: Vec<u8>,
@@ -90,7 +88,6 @@ impl File {
 
 /// The reason why a selected file or folder was not read.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum LeftOut {
     /// The file cannot be read, or it alone exceeds the limit on the total size.
     Unreadable(Unreadable),
@@ -112,7 +109,6 @@ impl std::fmt::Display for LeftOut {
 
 /// The files that were read from a folder, keyed by their relative paths.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Files {
     /// The files that were read successfully.
     pub taken: BTreeMap<PathBuf, File>,

@@ -22,7 +22,6 @@ use serde_json::Value;
 /// A Go lab that is set up to detect races in the course's own files. Its runs do not randomly
 /// preempt goroutines inside the course's code.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Spared {
     /// The program that runs tests without preempting the course's code.
     pub program: Program,

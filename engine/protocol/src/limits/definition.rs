@@ -11,7 +11,6 @@ pub(super) type Count = u64;
 
 /// The definition of one limit of a run.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct RunLimit {
     /// The name of the flag and of the setting, such as `rpc-limit`.
     pub name: &'static str,

@@ -31,7 +31,6 @@ const GO_BUILD_CACHE: &str = "go/build";
 
 /// The location and the size limit of the cache.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Cache {
     /// Cargo's target directory. Only its subfolder `grader` belongs to the cache, unless the
     /// target directory is inside `user_folder`.

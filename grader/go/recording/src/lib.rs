@@ -114,7 +114,6 @@ pub struct Findings {
 /// The complete analysis of a recorded run, with the checkers' results, warnings and diagnostic
 /// data.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Review {
     /// The results of the Raft checkers.
     pub findings: Findings,
@@ -146,7 +145,6 @@ pub struct Review {
 /// Specifies where the `Dialect` (the submission's naming and numbering conventions) for parsing a
 /// run comes from.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Inference<'a> {
     /// Infer the conventions from this run, for use in this run only.
     OwnRun,

@@ -14,7 +14,6 @@ const MAX_WARNINGS: usize = 10;
 
 /// The history and statistics of an executed scenario. The history stops at the first violation.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Played {
     /// One line for each event of the scenario, with its time and its effect.
     pub history: Vec<String>,

@@ -14,7 +14,6 @@ const MAX_TIME_SINCE_STOP: Duration = Duration::from_secs(1);
 /// The final state of the Raft clusters that the checkers observed until the end of a run. It is
 /// used to diagnose a lack of progress.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Stalls {
     pub(crate) groups: Vec<FinalGroupState>,
     /// Whether the run has several clusters, in which case a diagnosis must include the cluster's

@@ -38,7 +38,6 @@ const AFTER_REFUSAL: &str = "A refused `Put` changes nothing, so check which ver
 
 /// A description of the last change in a run, and of what the clients did afterwards.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Standstill {
     /// The time of the last change.
     pub since: Duration,

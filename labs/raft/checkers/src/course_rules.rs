@@ -5,7 +5,6 @@ use protocol::{Failure, FailureKind};
 
 /// A rule that courses require in addition to Raft's safety properties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum CourseRule {
     /// Client commands get the indices 1, 2, 3 and so on, without blank (no-op) entries between
     /// them.

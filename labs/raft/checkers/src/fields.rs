@@ -13,7 +13,6 @@ const MAX_FIELDS: usize = 1000;
 
 /// The role that a field of a message or log entry has in Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Part {
     /// The term of the message's sender.
     Term,
@@ -98,7 +97,6 @@ impl Part {
 
 /// The value of a field in a JSON message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Value<'a> {
     /// The JSON value `null`.
     Nothing,

@@ -20,7 +20,6 @@ const MAX_PROGRESS_DELAY: Duration = Duration::from_millis(1500);
 
 /// An ongoing lack of progress in a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stall {
     /// The elapsed time of the run when the cluster stopped making progress.
     pub since: Duration,
