@@ -44,8 +44,8 @@ fn launch(mut args: ArgsOs) -> ! {
 
 /// Permanently confines this process, or exits if that fails. `config_json` is the sandbox
 /// configuration that was created together with the process's
-/// [command](crate::Job::command_of_ours). The process must be single-threaded.
-pub fn obey(config_json: &str) {
+/// [command](crate::Job::trusted_command). The process must be single-threaded.
+pub fn confine_self(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
     if let Err(error) = linux::confine(&config) {
         exit_with_error(&config, &error);
@@ -53,22 +53,22 @@ pub fn obey(config_json: &str) {
 }
 
 /// Confines a process that a fork server created, and drops the permissions that only the fork
-/// server needs. Exits if that fails. The fork server must have called [`obey`] before. That call
+/// server needs. Exits if that fails. The fork server must have called [`confine_self`] before. That call
 /// must use the same configuration as `config_json`, except for [the fork server's
 /// rules](crate::Rules::for_fork_server).
-pub fn obey_in_fork(config_json: &str) {
+pub fn confine_fork(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
     if let Err(error) = linux::confine_fork(&config) {
         exit_with_error(&config, &error);
     }
 }
 
-/// Confines a fork server like [`obey`], and also forbids child processes. The forked processes
+/// Confines a fork server like [`confine_self`], and also forbids child processes. The forked processes
 /// then only need to apply resource limits, which is faster than full confinement. The fork server
 /// can still start a process as its own sibling (`CLONE_PARENT`), which the standard library does
 /// not support.
-pub fn obey_for_forks(config_json: &str) {
-    obey(config_json);
+pub fn confine_self_and_forks(config_json: &str) {
+    confine_self(config_json);
     let config = parse_config(config_json.as_bytes());
     if let Err(error) = linux::deny_child_processes(&config) {
         exit_with_error(&config, &error);

@@ -20,7 +20,7 @@ use crate::{owner, walk};
 
 /// A program at a path that sandboxed jobs can access.
 #[derive(Debug)]
-pub struct Placed {
+pub struct PlacedProgram {
     path: PathBuf,
     /// The temporary folder that contains the link or copy of the program, if any. The folder is
     /// removed on drop.
@@ -31,7 +31,7 @@ pub struct Placed {
     _lock: Option<fs::File>,
 }
 
-impl Placed {
+impl PlacedProgram {
     /// Returns the path of the program.
     pub fn path(&self) -> &Path {
         &self.path
@@ -219,14 +219,14 @@ mod tests {
     #[test]
     fn make_accessible_keeps_the_path_of_a_public_program() {
         let (temp, program) = create_program(0o755, 0o755);
-        assert_eq!(Placed::make_accessible(&program, temp.path()).unwrap().path(), program);
+        assert_eq!(PlacedProgram::make_accessible(&program, temp.path()).unwrap().path(), program);
     }
 
     #[test]
     fn make_accessible_gives_a_private_program_a_temporary_public_path() {
         for (folder_mode, mode) in [(0o700, 0o755), (0o755, 0o700)] {
             let (temp, program) = create_program(folder_mode, mode);
-            let placed = Placed::make_accessible(&program, temp.path()).unwrap();
+            let placed = PlacedProgram::make_accessible(&program, temp.path()).unwrap();
             assert_ne!(placed.path(), program);
             assert_eq!(placed.path().file_name(), program.file_name());
             assert!(is_accessible(placed.path()));

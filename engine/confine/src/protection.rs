@@ -49,7 +49,7 @@ pub struct Protection {
     pub kind: Kind,
     /// The mechanism that enforces the protection, such as `landlock, ABI 7`, or the reason why the
     /// protection is not enforced.
-    pub standing: Result<String, NotInForce>,
+    pub status: Result<String, NotInForce>,
 }
 
 /// The reason why a protection is not enforced.
@@ -93,6 +93,6 @@ pub enum NotInForce {
 impl Protection {
     /// Returns whether this protection is enforced.
     pub fn in_force(&self) -> bool {
-        self.standing.is_ok()
+        self.status.is_ok()
     }
 }

@@ -106,20 +106,20 @@ const SYSTEM_READ_PATHS: [&str; 7] = [
 
 impl Rules {
     /// Returns the rules for a fork server, which is a process that forks sandboxed child
-    /// processes. Each child later [applies](crate::obey_in_fork) the rules in `self`.
+    /// processes. Each child later [applies](crate::confine_fork) the rules in `self`.
     #[must_use]
     pub fn for_fork_server(mut self) -> Self {
         // Allow reading all of `/proc`. Each child needs its own folder in `/proc`, and a child
         // cannot gain a permission that the fork server lacks.
         self.read.push("/proc".into());
-        self.for_forks_without_entry()
+        self.for_forks_without_proc_self()
     }
 
     /// Returns the rules for a fork server that [confines its forks in
-    /// advance](crate::obey_for_forks). Unlike with [`for_fork_server`](Self::for_fork_server), the
+    /// advance](crate::confine_self_and_forks). Unlike with [`for_fork_server`](Self::for_fork_server), the
     /// forks cannot read `/proc/self`.
     #[must_use]
-    pub fn for_forks_without_entry(self) -> Self {
+    pub fn for_forks_without_proc_self(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
     }
 
@@ -137,7 +137,7 @@ impl Rules {
     /// Returns the rules for an isolated server that is written in any language. The rules allow
     /// access to the system's programs and libraries, and to `folders`. They exclude the files that
     /// reveal the machine's load.
-    pub fn of_server(folders: &[PathBuf]) -> Self {
+    pub fn for_server(folders: &[PathBuf]) -> Self {
         let devices = ["/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"];
         Self {
             read: ["/etc/ld.so.cache"].iter().chain(&devices).map(PathBuf::from).collect(),
@@ -156,7 +156,7 @@ impl Rules {
     ///
     /// The sandbox also lets the program read `/proc/self`. A program that runs as root can read
     /// only a few files there, which do not expose its memory.
-    pub fn of_system() -> Self {
+    pub fn for_system_programs() -> Self {
         Self {
             read: SYSTEM_READ_PATHS.map(PathBuf::from).into(),
             execute: SYSTEM_FOLDERS.map(PathBuf::from).into(),
@@ -216,7 +216,7 @@ mod tests {
     #[test]
     fn rules_with_a_non_utf8_path_round_trip_through_json() {
         let non_utf8_path = PathBuf::from(OsString::from_vec(b"/caf\xe9/ \"\n".to_vec()));
-        let rules = Rules { write: vec![non_utf8_path], processes: true, ..Rules::of_system() };
+        let rules = Rules { write: vec![non_utf8_path], processes: true, ..Rules::for_system_programs() };
         let text = serde_json::to_string(&rules).unwrap();
         assert_eq!(serde_json::from_str::<Rules>(&text).unwrap(), rules);
     }

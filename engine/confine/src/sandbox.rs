@@ -12,7 +12,7 @@ use thiserror::Error;
 
 use crate::children;
 use crate::launch_config::{LAUNCH_FLAG, LaunchConfig, PROBE_FLAG, ProbeResult};
-use crate::place::{self, Placed};
+use crate::place::{self, PlacedProgram};
 use crate::protection::{Kind, NotInForce, Protection};
 use crate::user_ids::{JOB_USER_IDS, UserId};
 use crate::{Limits, Mode, Rules, launcher};
@@ -90,7 +90,7 @@ impl Sandbox {
     }
 
     fn require(self, is_required: impl Fn(Kind) -> bool) -> Result<Self, Unavailable> {
-        let describe_if_missing = |Protection { kind, standing }| {
+        let describe_if_missing = |Protection { kind, status: standing }| {
             let for_builds = if kind == Kind::Files { self.protects_builds() } else { Ok(()) };
             let reason = for_builds.and(standing).err().filter(|_| is_required(kind))?;
             Some(format!("{kind}: {reason}"))
@@ -161,7 +161,7 @@ impl Sandbox {
             (Kind::CleanStart, Some(launcher_status)),
         ];
         let protections = statuses.into_iter().filter_map(|(kind, status)| {
-            status.map(|status| Protection { kind, standing: status })
+            status.map(|status| Protection { kind, status: status })
         });
         protections.collect()
     }
@@ -204,11 +204,11 @@ impl Sandbox {
     ///
     /// # Errors
     /// Fails if the link or the copy cannot be created.
-    pub fn place(&self, program: &Path) -> io::Result<Placed> {
+    pub fn place(&self, program: &Path) -> io::Result<PlacedProgram> {
         if self.has_ids() {
-            Placed::make_accessible(program, &self.0.temp)
+            PlacedProgram::make_accessible(program, &self.0.temp)
         } else {
-            Ok(Placed::at_original_path(program))
+            Ok(PlacedProgram::at_original_path(program))
         }
     }
 
@@ -278,15 +278,15 @@ impl Job {
     /// configuration to pass to that program. The configuration is `None` if programs are not
     /// confined.
     ///
-    /// The program starts unconfined, and must [apply](crate::obey) the configuration before it
+    /// The program starts unconfined, and must [apply](crate::confine_self) the configuration before it
     /// does anything else. This is faster than starting a launcher.
-    pub fn command_of_ours(&self, program: &Path, rules: &Rules) -> (Command, Option<String>) {
+    pub fn trusted_command(&self, program: &Path, rules: &Rules) -> (Command, Option<String>) {
         (with_env_and_folder(Command::new(program), rules), self.config_for_program(program, rules))
     }
 
     /// Returns a sandbox configuration that sets only resource limits. It is for a forked process
-    /// that inherits all other restrictions from [its fork server](crate::obey_for_forks).
-    pub fn order_of_limits(&self, limits: Limits) -> Option<String> {
+    /// that inherits all other restrictions from [its fork server](crate::confine_self_and_forks).
+    pub fn limits_only_config(&self, limits: Limits) -> Option<String> {
         self.config_json(Rules { limits, ..Rules::default() }, false)
     }
 
@@ -323,7 +323,7 @@ impl Job {
     ///
     /// # Errors
     /// Fails if `chown` fails.
-    pub fn give(&self, path: &Path) -> io::Result<()> {
+    pub fn transfer_ownership(&self, path: &Path) -> io::Result<()> {
         let Some(id) = self.id.as_ref().map(UserId::id) else { return Ok(()) };
         Ok(chown(path, Some(Uid::from_raw(id)), Some(Gid::from_raw(id)))?)
     }
@@ -407,8 +407,8 @@ mod tests {
 
     #[test]
     fn sandbox_uses_landlock_version_1_only_for_read_only_rules() {
-        let reads = Rules::of_system();
-        let writes = Rules { write: vec![std::env::temp_dir()], ..Rules::of_system() };
+        let reads = Rules::for_system_programs();
+        let writes = Rules { write: vec![std::env::temp_dir()], ..Rules::for_system_programs() };
         assert!(uses_landlock(&features_with_landlock(1), &reads));
         assert!(!uses_landlock(&features_with_landlock(1), &writes));
         assert!(uses_landlock(&features_with_landlock(2), &writes));

@@ -23,7 +23,7 @@ pub struct Seal {
 
 impl Seal {
     /// Returns a `Seal` that uses the protections that `sandbox` enforces.
-    pub fn of(sandbox: &Sandbox) -> Self {
+    pub fn from_sandbox(sandbox: &Sandbox) -> Self {
         let protections = sandbox.protections();
         let is_enforced =
             |kind| protections.iter().any(|entry| entry.kind == kind && entry.in_force());
@@ -77,6 +77,6 @@ impl Seal {
     /// # Errors
     /// Fails if the kernel rejects a restriction.
     pub fn enforce_before_server(self, folders: &[PathBuf]) -> Result<(), Error> {
-        linux::seal(self, &Rules::of_server(folders), true)
+        linux::seal(self, &Rules::for_server(folders), true)
     }
 }

@@ -137,13 +137,13 @@ impl Host {
         call: Call,
         caller: u32,
         on_done: impl FnOnce(Value) -> T + Send + 'static,
-    ) -> Taken<T> {
+    ) -> CallStatus<T> {
         let value = match call {
             Call::Object(call) => match self.object.prepare(&call) {
                 (None, work) => Value::Answer(work().into()),
                 (Some(name), work) => {
                     let work = move || on_done(Value::Answer(work().into()));
-                    return Taken::Running(self.thread(&name).works_for(caller).spawn(work));
+                    return CallStatus::Running(self.thread(&name).works_for(caller).spawn(work));
                 }
             },
             Call::Threads => Value::Threads(without_our_places(self.group.threads())),
@@ -161,12 +161,12 @@ impl Host {
             // runs in a separate process.
             Call::SeparateSaves(_) => Value::Done,
         };
-        Taken::Done(on_done(value))
+        CallStatus::Done(on_done(value))
     }
 }
 
 /// The status of a call that was passed to a `Host`.
-pub enum Taken<T> {
+pub enum CallStatus<T> {
     /// The call has already finished with this result.
     Done(T),
     /// The call is running on the thread with this join handle.
@@ -179,8 +179,8 @@ impl Process for Host {
         // Return the value through the join handle instead of a `Slot`, because setting a slot
         // would add a scheduling point to the object's thread.
         let running = match self.take(call, thread::ordinal(), |value| value) {
-            Taken::Done(value) => return Some(value),
-            Taken::Running(running) => running,
+            CallStatus::Done(value) => return Some(value),
+            CallStatus::Running(running) => running,
         };
         // `join` fails only if the call panicked, and such a panic has already ended the run.
         let Some(timeout) = timeout else { return running.join().ok() };

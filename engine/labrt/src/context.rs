@@ -49,7 +49,7 @@ pub(crate) fn runtime() -> Runtime {
             foreign_thread::record_and_park()
         }
         // `RunMembership::Sim` reaches this arm while no lab thread is running, for example between
-        // two steps or inside `host::stand_still`. The code that runs at those times does not use
+        // two steps or inside `host::run_frozen`. The code that runs at those times does not use
         // labrt's primitives.
         RunMembership::Outside | RunMembership::Real(_) | RunMembership::Sim(_) => Runtime::Real,
     }

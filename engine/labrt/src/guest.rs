@@ -126,7 +126,7 @@ pub fn run<T: Send + 'static>(
 /// Blocks until the host reports that external input has arrived. Only one thread of a guest may
 /// wait here at a time. Outside a simulation, this function returns immediately.
 #[track_caller]
-pub fn hear() {
+pub fn wait_for_input() {
     if let Runtime::Sim(sim) = context::runtime() {
         sim.wait_for_input(Location::caller());
     }

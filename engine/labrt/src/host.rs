@@ -20,7 +20,7 @@
 //!         for_guest.wait(None);
 //!         host::go_last();
 //!         // At this point, a judge sends the input to the guest and reads the response.
-//!         let took = host::stand_still(|| Duration::from_secs(2));
+//!         let took = host::run_frozen(|| Duration::from_secs(2));
 //!         host::pass(took, Duration::ZERO);
 //!     });
 //!     mail.notify_one();
@@ -82,7 +82,7 @@ pub fn prepare_thread(bytes: usize) {
 ///
 /// Inside `work`, the standard library's clock, locks and sleep use the operating system. `work`
 /// must not call labrt. On the real clock, this function only calls `work`.
-pub fn stand_still<T>(work: impl FnOnce() -> T) -> T {
+pub fn run_frozen<T>(work: impl FnOnce() -> T) -> T {
     match context::runtime() {
         Runtime::Sim(sim) => sim.run_frozen(work),
         Runtime::Real => work(),

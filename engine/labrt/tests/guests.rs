@@ -100,7 +100,7 @@ fn guest_simulation_wakes_when_external_input_arrives() {
         turn(7 * NANOS_PER_MS, 8 * NANOS_PER_MS, true),
     ]);
     let outcome = guest::run(fifo_config(), host, || {
-        guest::hear();
+        guest::wait_for_input();
         world::elapsed()
     });
     assert!(outcome.returned().unwrap() >= Duration::from_millis(7));
@@ -110,7 +110,7 @@ fn guest_simulation_wakes_when_external_input_arrives() {
 #[test]
 fn guest_simulation_receives_input_that_arrived_before_the_wait() {
     let (host, pauses) = scripted_host(vec![turn(0, NANOS_PER_MS, true)]);
-    guest::run(fifo_config(), host, guest::hear).returned().unwrap();
+    guest::run(fifo_config(), host, guest::wait_for_input).returned().unwrap();
     assert_eq!(pauses.try_iter().count(), 1);
 }
 
@@ -138,7 +138,7 @@ fn host_can_freeze_and_advance_the_simulated_clock() {
     in_simulated_worlds(|| {
         let other = thread::spawn(|| (0..100).for_each(|_| thread::yield_now()));
         let before = world::elapsed();
-        let wall = host::stand_still(|| {
+        let wall = host::run_frozen(|| {
             let begins = std::time::Instant::now();
             std::thread::sleep(std::time::Duration::from_millis(5));
             begins.elapsed()

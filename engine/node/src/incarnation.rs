@@ -9,7 +9,7 @@ use labapi::{Persister, Process};
 use labrpc::ClientEnd;
 use labrt::guest::{self, Pause};
 use labrt::world::{self, Busy, Clock, Config, End, Outcome};
-use protocol::node::{Call, Event, MAKING, Object, Output, Start, Turn, VERSION};
+use protocol::node::{Call, Event, CONSTRUCTOR_CALL, Object, Output, Start, Turn, VERSION};
 use protocol::trace::log::Level;
 
 use crate::link::{JudgeLink, Pipes};
@@ -19,7 +19,7 @@ use crate::{Make, answer, log, prints, verdict};
 
 /// Runs one incarnation of a server, and then exits the process. The incarnation lasts until the
 /// judge ends it or the runtime detects a failure.
-pub fn live(mut pipes: Pipes, submission: Make) -> ! {
+pub fn run_incarnation(mut pipes: Pipes, submission: Make) -> ! {
     let Ok(mut first_turn) = pipes.receive::<Turn>() else { exit_node() };
     if first_turn.events.is_empty() {
         exit_node();
@@ -150,7 +150,7 @@ fn host_object(mailbox: &Arc<Mailbox>, start: Start, submission: Make) {
         }),
     };
     labrt::thread::with_server(start.name, || {
-        if let Some(host) = submission.host(launch, MAKING) {
+        if let Some(host) = submission.host(launch, CONSTRUCTOR_CALL) {
             serve(mailbox, &host);
         }
     });
@@ -175,7 +175,7 @@ fn serve(mailbox: &Arc<Mailbox>, host: &Host) -> ! {
                 let server = Arc::clone(&server);
                 host.thread(&method).spawn(move || {
                     let from = from.map(|index| index as usize);
-                    let result = answer::encoded(server.handle_from(from, &method, &body));
+                    let result = answer::to_protocol(server.handle_from(from, &method, &body));
                     mailbox.send(Output::Answer { id, result });
                 });
             }

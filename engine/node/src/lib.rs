@@ -42,7 +42,7 @@ pub mod spawner;
 pub mod template;
 mod verdict;
 
-pub use incarnation::live;
+pub use incarnation::run_incarnation;
 pub use link::Pipes;
 pub use program::main;
 

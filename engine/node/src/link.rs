@@ -8,7 +8,7 @@ use labrt::guest::{self, Host, Pause};
 use labrt::waits::{self, Thread};
 use labrt::world::Busy;
 use labrt::{diagnosis, stall};
-use protocol::node::frame::{Broken, Channel};
+use protocol::node::frame::{FrameError, Channel};
 use protocol::node::{Event, Output, Report, Turn};
 
 use crate::mailbox::Mailbox;
@@ -36,17 +36,17 @@ struct Connection {
 }
 
 impl Connection {
-    fn send_report(&mut self, report: Report) -> Result<(), Broken> {
+    fn send_report(&mut self, report: Report) -> Result<(), FrameError> {
         let ticket = self.ticket;
         match self.pipes.send(&Report { ticket, ..report }) {
-            Err(Broken::TooLong(bytes)) => {
+            Err(FrameError::TooLong(bytes)) => {
                 self.pipes.send(&Report { ticket, ..verdict::oversize_failure_report(bytes) })
             }
             result => result,
         }
     }
 
-    fn receive_turn(&mut self) -> Result<Turn, Broken> {
+    fn receive_turn(&mut self) -> Result<Turn, FrameError> {
         let turn: Turn = self.pipes.receive()?;
         self.ticket = turn.ticket;
         Ok(turn)
@@ -71,7 +71,7 @@ impl JudgeLink {
         exit_node()
     }
 
-    fn send_report(&self, pause: Pause) -> Result<(), Broken> {
+    fn send_report(&self, pause: Pause) -> Result<(), FrameError> {
         let Pause { now, wakes, waited } = pause;
         let (steps, clue) = diagnosis::take_news();
         let mut events = self.mailbox.take_outputs();
@@ -82,7 +82,7 @@ impl JudgeLink {
         self.lock_connection().send_report(Report { now, wakes, waited, ticket: 0, events })
     }
 
-    fn next_turn(&mut self, pause: Pause) -> Result<Turn, Broken> {
+    fn next_turn(&mut self, pause: Pause) -> Result<Turn, FrameError> {
         if let Some(first_turn) = self.first_turn.take() {
             return Ok(first_turn);
         }

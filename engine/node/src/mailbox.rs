@@ -9,8 +9,8 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use labrpc::Carrier;
 use labrt::guest;
 use labrt::sync::Slot;
-use protocol::node::frame::{Broken, Sender};
-use protocol::node::{Answer, Event, MAKING, Output, Report};
+use protocol::node::frame::{FrameError, Sender};
+use protocol::node::{Answer, Event, CONSTRUCTOR_CALL, Output, Report};
 use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
@@ -145,7 +145,7 @@ impl Mailbox {
                 }
                 Delivery::Buffered { .. } => {
                     drop(inbox);
-                    guest::hear();
+                    guest::wait_for_input();
                     lock(&self.inbox)
                 }
             };
@@ -161,7 +161,7 @@ impl Mailbox {
                 let report = Report { events: vec![output], ..Report::default() };
                 let mut guard = lock(sender);
                 let result = match guard.send(&report) {
-                    Err(Broken::TooLong(bytes)) => {
+                    Err(FrameError::TooLong(bytes)) => {
                         guard.send(&verdict::oversize_failure_report(bytes))
                     }
                     result => result,
@@ -207,7 +207,7 @@ impl Mailbox {
     pub(crate) fn complete_call(&self, id: u32, result: Answer) {
         let reply_slot = lock(&self.pending_calls).remove(&id);
         if let Some(caller) = reply_slot {
-            caller.set(answer::decoded(result));
+            caller.set(answer::from_protocol(result));
         }
     }
 
@@ -219,7 +219,7 @@ impl Mailbox {
         self.send(Output::Send { id, to, method, body, within });
         // Read the replies here while the server is being constructed, because no other thread
         // reads events yet. Only replies can arrive during that time.
-        while within == Some(MAKING) && !reply.is_set() {
+        while within == Some(CONSTRUCTOR_CALL) && !reply.is_set() {
             if let Event::Reply { id, result } = self.next_event() {
                 self.complete_call(id, result);
             }
@@ -265,7 +265,7 @@ mod tests {
 
     #[test]
     fn output_buffer_keeps_a_state_save_before_the_following_reply() {
-        let answer = Output::Answer { id: 0, result: answer::encoded(Ok(Vec::new())) };
+        let answer = Output::Answer { id: 0, result: answer::to_protocol(Ok(Vec::new())) };
         assert_eq!(saves_around(answer), [Some(1), None, Some(2)]);
     }
 

@@ -24,7 +24,7 @@ pub fn make(submission: impl FnOnce() -> Submission) -> Option<Submission> {
 
 /// Returns the name and the contracts of `submission`, or `None` if creating the submission in
 /// [`make`] panics.
-pub fn of(submission: Make) -> Option<Offer> {
+pub fn from_submission(submission: Make) -> Option<Offer> {
     let instance = make(submission)?;
     Some(Offer {
         protocol: PROTOCOL,
@@ -38,7 +38,7 @@ pub fn of(submission: Make) -> Option<Offer> {
 pub(crate) fn print_offer(submission: Make) -> ExitCode {
     let print = || {
         let output = PrivateOutput::take()?;
-        let Some(offer) = of(submission) else { return Ok(ExitCode::FAILURE) };
+        let Some(offer) = from_submission(submission) else { return Ok(ExitCode::FAILURE) };
         output.write((serde_json::to_string(&offer)? + "\n").as_bytes())?;
         io::Result::Ok(ExitCode::SUCCESS)
     };

@@ -66,7 +66,7 @@ impl Read for OutputReader {
             poll(&mut pipes, self.watcher.as_ref().map(|_| &timeout))?;
             let [has_reported, has_printed] = pipes.map(|pipe| !pipe.revents().is_empty());
             if has_printed {
-                let (bytes, is_open) = printed.pass_on();
+                let (bytes, is_open) = printed.forward_to_log();
                 self.bytes_since_report += bytes;
                 if !is_open {
                     self.printed = None;
@@ -119,8 +119,8 @@ impl Printed {
     /// Forwards the node's pending output to this process's standard error. Stops after about 64
     /// MiB if the node keeps printing. Returns the number of bytes read, and whether the pipe is
     /// still open.
-    pub fn pass_on(&self) -> (usize, bool) {
-        self.drain(|text| self.tell(text))
+    pub fn forward_to_log(&self) -> (usize, bool) {
+        self.drain(|text| self.write_to_log(text))
     }
 
     /// Reads the node's pending output like [`pass_on`](Self::pass_on), but passes each chunk to
@@ -143,7 +143,7 @@ impl Printed {
 
     /// Writes `text` to the log, unless the node has exceeded its output limit. Write errors are
     /// ignored, because the log's reader may have exited.
-    pub fn tell(&self, text: &[u8]) {
+    pub fn write_to_log(&self, text: &[u8]) {
         let before = self.total_bytes.fetch_add(text.len(), Ordering::Relaxed);
         if before + text.len() <= MAX_FORWARDED_BYTES {
             let shortened = self.path_prefix.as_ref().zip(str::from_utf8(text).ok());

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use labrt::{guest, machine, thread, trace};
 use protocol::trace::TraceEvent;
-use protocol::trace::line::MOST_TEXT;
+use protocol::trace::line::MAX_TEXT_BYTES;
 use protocol::trace::log::Level;
 
 /// The prefix that marks a printed line in the trace.
@@ -48,7 +48,7 @@ static LINE_ASSEMBLER: Mutex<Option<LineAssembler>> = Mutex::new(None);
 /// Passes each line that a lab thread of this process prints to `sink`. No lines are passed if
 /// `is_enabled` is false.
 pub fn listen(is_enabled: bool, sink: Sink) {
-    let (line, label) = (Vec::with_capacity(MOST_TEXT), String::with_capacity(MOST_TEXT));
+    let (line, label) = (Vec::with_capacity(MAX_TEXT_BYTES), String::with_capacity(MAX_TEXT_BYTES));
     *LINE_ASSEMBLER.lock().unwrap_or_else(PoisonError::into_inner) =
         Some(LineAssembler { line, thread_ordinal: 0, label, sink });
     if is_enabled {
@@ -87,7 +87,7 @@ impl LineAssembler {
         self.label.clear();
         let _ = thread::write_label(&mut self.label);
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            self.line.extend(piece.iter().take(MOST_TEXT - self.line.len()));
+            self.line.extend(piece.iter().take(MAX_TEXT_BYTES - self.line.len()));
             if piece.ends_with(b"\n") {
                 self.flush_line();
             }
@@ -108,7 +108,7 @@ fn emit_within_limit(line: &[u8], emit: impl FnOnce(fmt::Arguments<'_>)) {
     if line.is_empty() {
         return;
     }
-    let bytes = line.len().min(MOST_TEXT) + EVENT_OVERHEAD_BYTES;
+    let bytes = line.len().min(MAX_TEXT_BYTES) + EVENT_OVERHEAD_BYTES;
     let before = USED_BYTES.fetch_add(bytes, Ordering::Relaxed);
     if before + bytes <= MAX_TOTAL_BYTES {
         emit(format_args!("{PREFIX}{}", fmt::from_fn(|f| write_lossy(f, line))));

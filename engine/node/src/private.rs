@@ -94,6 +94,6 @@ pub(crate) fn exit_with_parent() {
 /// Keeps `/proc/self` open, so that it stays readable inside the sandbox. A template process (from
 /// which nodes are forked) must not call this function, because all its forks would share the open
 /// file.
-pub fn hold_entry() {
+pub fn keep_proc_self_open() {
     let _ = confine::entry::hold("/proc/self");
 }

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use confine::Seal;
 use labrt::host;
-use protocol::node::frame::{Broken, Channel};
+use protocol::node::frame::{FrameError, Channel};
 use protocol::node::{Report, Turn};
 use protocol::{Clock, NodeProgram, ROLE_MARKER};
 use rustix::fs::{OFlags, fcntl_setfl};
@@ -28,7 +28,7 @@ pub type Pipes = Channel<OutputReader, File>;
 
 /// Sends `turn` to a node, and waits for the node's report. This function is not generic, so the
 /// encoding and decoding are compiled in this crate, which every profile optimizes.
-pub fn exchange(pipes: &mut Pipes, turn: &Turn) -> Result<Report, Broken> {
+pub fn exchange(pipes: &mut Pipes, turn: &Turn) -> Result<Report, FrameError> {
     pipes.send(turn)?;
     pipes.receive()
 }
@@ -51,7 +51,7 @@ struct ControlSocket {
 
 /// The ID of a node process, which hosts one incarnation of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Life(u32);
+pub struct NodeId(u32);
 
 impl Spawner {
     /// Starts a template process that forks nodes of `program` for the given `clock`. Unless
@@ -73,18 +73,18 @@ impl Spawner {
         };
         template.env(SEAL, &program.seal);
         if clock == Clock::Real {
-            return Self::of(&mut template);
+            return Self::from_command(&mut template);
         }
         template.env(SIMULATED, "").env("GLIBC_TUNABLES", protocol::GLIBC_TUNABLES);
         let seal: Seal = serde_json::from_str(&program.seal)?;
-        let mut start = || Self::of(&mut template);
+        let mut start = || Self::from_command(&mut template);
         let template = if seal.calls { host::start_guests(start) } else { start() };
         Ok(Self { checks_for_stuck_nodes: !protocol::debugging::is_on(), ..template? })
     }
 
     /// Spawns `process` as a template process. Its standard input is the socket on which it
     /// receives commands.
-    pub fn of(process: &mut Command) -> io::Result<Self> {
+    pub fn from_command(process: &mut Command) -> io::Result<Self> {
         let (judge_socket, template_socket) = UnixStream::pair()?;
         let process = process
             .env_remove(protocol::RUN_MARKER)
@@ -97,7 +97,7 @@ impl Spawner {
     }
 
     /// Starts a node that communicates with the judge through the framed node protocol.
-    pub fn begin(&self) -> io::Result<StartedLife> {
+    pub fn begin(&self) -> io::Result<StartedNode> {
         let (life, from, to, printed) = self.begin_with_pipes()?;
         let is_stuck = Arc::new(AtomicBool::new(false));
         let watcher = StuckNodeWatcher {
@@ -109,20 +109,20 @@ impl Spawner {
         // may be silent for any length of time.
         let watcher = self.checks_for_stuck_nodes.then_some(watcher);
         let pipes = Channel::new(OutputReader::new(from, printed.clone(), watcher), to);
-        Ok(StartedLife { life, pipes, printed, is_stuck })
+        Ok(StartedNode { life, pipes, printed, is_stuck })
     }
 
     /// Starts a node with raw pipes. Returns the node's ID, the pipe from the node, the pipe to the
     /// node, and the node's printed output.
-    pub fn begin_with_pipes(&self) -> io::Result<(Life, File, File, Printed)> {
+    pub fn begin_with_pipes(&self) -> io::Result<(NodeId, File, File, Printed)> {
         let (node_reader, judge_writer) = pipe_with(PipeFlags::CLOEXEC)?;
         let (judge_reader, node_writer) = pipe_with(PipeFlags::CLOEXEC)?;
         let (printed, log) = pipe_with(PipeFlags::CLOEXEC)?;
         fcntl_setfl(&printed, OFlags::NONBLOCK)?;
         let mut control = self.control();
         let descriptors = [node_reader.as_fd(), node_writer.as_fd(), log.as_fd()];
-        confine::streams::send(&control.stream, &[order::BEGIN, 0, 0, 0, 0], descriptors)?;
-        let life = Life(control.started_count);
+        confine::streams::send(&control.stream, &[order::START, 0, 0, 0, 0], descriptors)?;
+        let life = NodeId(control.started_count);
         control.started_count += 1;
         Ok((
             life,
@@ -133,21 +133,21 @@ impl Spawner {
     }
 
     /// Asks the template process to kill the node `life`. Does not wait for the node to exit.
-    pub fn end(&self, life: Life) {
+    pub fn end(&self, life: NodeId) {
         // Ignore errors, because all nodes are killed when the template process exits.
-        let _ = self.control().send_command(order::END, life);
+        let _ = self.control().send_command(order::KILL, life);
     }
 
     /// Asks the template process to send a signal to the node `life`. `signal` is
     /// [`order::INTERRUPT`] or [`order::QUIT`].
-    pub fn signal(&self, life: Life, signal: u8) {
+    pub fn signal(&self, life: NodeId, signal: u8) {
         let _ = self.control().send_command(signal, life);
     }
 
     /// Returns the wait status of a node that has exited by itself.
-    pub fn how(&self, life: Life) -> io::Result<i32> {
+    pub fn wait_status(&self, life: NodeId) -> io::Result<i32> {
         let mut control = self.control();
-        control.send_command(order::HOW, life)?;
+        control.send_command(order::WAIT, life)?;
         let mut status = [0; 4];
         control.stream.read_exact(&mut status)?;
         Ok(i32::from_le_bytes(status))
@@ -169,9 +169,9 @@ fn lock(control: &Mutex<ControlSocket>) -> MutexGuard<'_, ControlSocket> {
 }
 
 /// A newly started node that communicates through the framed node protocol.
-pub struct StartedLife {
+pub struct StartedNode {
     /// The ID of the node process.
-    pub life: Life,
+    pub life: NodeId,
     /// The message channel to and from the node.
     pub pipes: Pipes,
     /// The pipe with the node's standard output and standard error.
@@ -186,7 +186,7 @@ pub struct StartedLife {
 #[derive(Debug)]
 pub(crate) struct StuckNodeWatcher {
     control: Arc<Mutex<ControlSocket>>,
-    life: Life,
+    life: NodeId,
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -203,7 +203,7 @@ impl StuckNodeWatcher {
 }
 
 impl ControlSocket {
-    fn send_command(&mut self, opcode: u8, life: Life) -> io::Result<()> {
+    fn send_command(&mut self, opcode: u8, life: NodeId) -> io::Result<()> {
         let [a, b, c, d] = life.0.to_le_bytes();
         self.stream.write_all(&[opcode, a, b, c, d])
     }

@@ -38,9 +38,9 @@ pub(crate) const EXIT_NOT_STARTED: i32 = 126;
 pub mod order {
     /// The command that starts a node. It is sent with three file descriptors, for the node's
     /// input, its output and its printed text.
-    pub const BEGIN: u8 = b'b';
+    pub const START: u8 = b'b';
     /// The command that kills a node if the node is still running.
-    pub const END: u8 = b'e';
+    pub const KILL: u8 = b'e';
     /// The command that checks whether a node is stuck. The judge sends it if a node has not
     /// responded for a long time during its time slice. The reply is one byte, which is 1 if the
     /// node is stuck and 0 otherwise. A stuck node gets a signal that asks it to report where it
@@ -52,9 +52,9 @@ pub mod order {
     pub const QUIT: u8 = b'q';
     /// The command that waits for a node to exit. The reply is the node's wait status as four
     /// little-endian bytes.
-    pub const HOW: u8 = b'h';
+    pub const WAIT: u8 = b'h';
     /// The wait status that is reported for a node whose process could not be created.
-    pub const NEVER_BEGAN: i32 = -1;
+    pub const NOT_STARTED: i32 = -1;
     /// Size of a command to the template process, in bytes.
     pub const BYTES: usize = 5;
 }
@@ -70,7 +70,7 @@ pub fn serve(
     let mut nodes = NodeTable(Vec::new());
     while let Some(JudgeCommand { opcode, node_id, streams }) = receive_command(&control) {
         match (opcode, streams) {
-            (order::BEGIN, Some([from, to, log])) => {
+            (order::START, Some([from, to, log])) => {
                 let mut watch = Watch::new();
                 // SAFETY: This process is single-threaded, so the forked child may run any code.
                 match unsafe { libc::fork() } {
@@ -92,7 +92,7 @@ pub fn serve(
                     }
                 }
             }
-            (order::END, None) => nodes.kill(node_id),
+            (order::KILL, None) => nodes.kill(node_id),
             (order::INTERRUPT, None) => nodes.signal(node_id, Signal::INT),
             (order::QUIT, None) => nodes.signal(node_id, Signal::QUIT),
             (order::WATCH, None) => {
@@ -101,8 +101,8 @@ pub fn serve(
                     break;
                 }
             }
-            (order::HOW, None) => {
-                let status = nodes.wait(node_id).unwrap_or(order::NEVER_BEGAN);
+            (order::WAIT, None) => {
+                let status = nodes.wait(node_id).unwrap_or(order::NOT_STARTED);
                 if (&control).write_all(&status.to_le_bytes()).is_err() {
                     break;
                 }

@@ -1,7 +1,7 @@
 //! Converts the failures that the runtime detects into messages of the node protocol.
 
 use labrt::world::RuntimeFailure;
-use protocol::node::frame::MOST_BYTES;
+use protocol::node::frame::MAX_FRAME_BYTES;
 use protocol::node::{Output, Report};
 
 /// Converts a runtime failure into the `Verdict` output, which is the last output of a node.
@@ -17,7 +17,7 @@ pub(crate) fn oversize_failure_report(bytes: usize) -> Report {
         "a server produced {} MiB of data at once (such as RPC messages, persisted state or log \
          lines), but the limit is {} MiB",
         bytes >> 20,
-        MOST_BYTES >> 20
+        MAX_FRAME_BYTES >> 20
     );
     let events = vec![Output::Verdict { kind: None, message, location: None, details: Vec::new() }];
     Report { events, ..Report::default() }

@@ -29,7 +29,7 @@ impl Isolation {
     /// Resolves this setting to [`Full`](Self::Full) or [`None`](Self::None) for one run on
     /// `clock`. `is_first` specifies whether the run is the first of its test.
     #[must_use]
-    pub fn of_run(self, is_first: bool, clock: Clock) -> Self {
+    pub fn for_run(self, is_first: bool, clock: Clock) -> Self {
         match self {
             Self::Auto if is_first || clock == Clock::Real => Self::Full,
             Self::Auto => Self::None,

@@ -19,7 +19,7 @@ pub struct RandomizationError(Errno);
 ///
 /// # Errors
 /// Fails if the kernel refuses the change.
-pub fn fix() -> Result<(), RandomizationError> {
+pub fn disable_randomization() -> Result<(), RandomizationError> {
     personality::get()
         .and_then(|persona| personality::set(persona | Persona::ADDR_NO_RANDOMIZE))
         .map(drop)

@@ -77,7 +77,7 @@ impl CancelToken {
     /// still starting. Stopping a container, a service or a cluster job sends SIGTERM to all of its
     /// processes. The child may exit before this process handles the signal. After such a signal,
     /// this function therefore waits up to one second for the cancellation.
-    pub fn explains(&self, status: ExitStatus) -> bool {
+    pub fn is_cause_of_exit(&self, status: ExitStatus) -> bool {
         let shutdown_signals =
             [Signal::INT, Signal::QUIT, Signal::HUP, Signal::TERM].map(Signal::as_raw);
         if !status.signal().is_some_and(|signal| shutdown_signals.contains(&signal)) {

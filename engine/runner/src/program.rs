@@ -27,7 +27,7 @@ pub struct Judge {
     pub anew: bool,
     /// Whether the judge applies the sandbox configuration to itself. Otherwise, the launcher
     /// confines the judge.
-    pub obeys: bool,
+    pub confines_itself: bool,
 }
 
 /// A program that contains a submission, and the settings for starting it.
@@ -40,7 +40,7 @@ pub struct Program {
     pub judge: Option<Judge>,
     /// Path of a judge binary that has the submission linked in. It is used for single-process
     /// runs.
-    pub joined: Option<PathBuf>,
+    pub linked_judge: Option<PathBuf>,
     /// The course's changes to individual tests, keyed by full test ID.
     pub adjustments: Arc<BTreeMap<String, Adjustment>>,
     /// The command that starts one of the submission's servers. `None` if the servers are started
@@ -62,7 +62,7 @@ pub struct Program {
     /// Folders with additional programs that runs may start, or `None` if runs start no other
     /// programs. If this is set, a run's temporary folder is mounted at `/tmp` on machines that
     /// allow it.
-    pub starts: Option<Vec<PathBuf>>,
+    pub program_folders: Option<Vec<PathBuf>>,
     /// The observer that checks runs and writes their traces, if the runs execute a course's own
     /// tests.
     pub observer: Option<Arc<dyn Observer>>,
@@ -91,7 +91,7 @@ impl Program {
     /// Returns whether the judge is written in Go. Only such a judge has an observer, or starts
     /// other programs.
     pub(crate) fn has_go_judge(&self) -> bool {
-        self.observer.is_some() || self.starts.is_some()
+        self.observer.is_some() || self.program_folders.is_some()
     }
 
     /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
@@ -100,7 +100,7 @@ impl Program {
         Self {
             path: path.into(),
             judge: None,
-            joined: None,
+            linked_judge: None,
             adjustments: Arc::default(),
             command: None,
             args: vec!["run".into()],
@@ -108,7 +108,7 @@ impl Program {
             sources: Vec::new(),
             sandbox: None,
             network: false,
-            starts: None,
+            program_folders: None,
             observer: None,
             fork_servers: ForkServers::default(),
         }
@@ -129,17 +129,17 @@ impl Program {
     /// Returns the variant of this program for single-process runs, or `None` if there is no
     /// separate binary for such runs.
     pub(crate) fn single_process_variant(&self) -> Option<Self> {
-        let path = self.joined.clone()?;
+        let path = self.linked_judge.clone()?;
         let judge = self.judge.clone()?;
         // If the submission may have code that runs before `main`, let the launcher confine the
         // judge. That code would run before the judge could confine itself.
-        let judge = Judge { path: path.clone(), obeys: judge.obeys && !judge.anew, ..judge };
+        let judge = Judge { path: path.clone(), confines_itself: judge.confines_itself && !judge.anew, ..judge };
         Some(Self { path, judge: Some(judge), ..self.clone() })
     }
 
     /// Returns the mechanisms with which the processes of a run isolate themselves.
     pub(crate) fn seal(&self) -> Seal {
-        self.sandbox.as_ref().map_or_default(Seal::of)
+        self.sandbox.as_ref().map_or_default(Seal::from_sandbox)
     }
 
     /// Returns the settings with which the judge starts this program as a node, which hosts the
@@ -169,10 +169,10 @@ impl Program {
         job: Option<&Job>,
         rules: &Rules,
     ) -> (Command, Option<String>) {
-        let confines_itself = self.judge.as_ref().is_some_and(|judge| judge.obeys);
+        let confines_itself = self.judge.as_ref().is_some_and(|judge| judge.confines_itself);
         let program = self.judge.as_ref().map_or(&self.path, |judge| &judge.path);
         let (mut command, sandbox_config) = match job {
-            Some(job) if confines_itself => job.command_of_ours(program, rules),
+            Some(job) if confines_itself => job.trusted_command(program, rules),
             Some(job) => (job.command(program, rules), None),
             None => {
                 let mut command = Command::new(program);

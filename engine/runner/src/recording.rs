@@ -82,7 +82,7 @@ pub(crate) fn run_with_observer<T>(
     rustix::fs::mknodat(CWD, &path, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0)?;
     let flags = OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let pipe = File::from(rustix::fs::open(&path, flags, Mode::empty())?);
-    job.map_or(Ok(()), |job| job.give(&path))?;
+    job.map_or(Ok(()), |job| job.transfer_ownership(&path))?;
     // Ignore errors, because a smaller pipe only causes more context switches.
     let _ = rustix::pipe::fcntl_setpipe_size(&pipe, PIPE_BYTES);
     let (stop_reader, stop_writer) = io::pipe()?;

@@ -70,7 +70,7 @@ pub(crate) fn for_run(
     allowance: &Allowance,
     paths: RunPaths<'_>,
 ) -> Rules {
-    let mut rules = Rules::of_system();
+    let mut rules = Rules::for_system_programs();
     rules.write.extend(paths.scratch.into_iter().chain(paths.trace).map(Path::to_owned));
     rules.read.extend(paths.schedule.map(Path::to_owned));
     // If the servers are started by a command, make the source folders executable, because they may
@@ -80,7 +80,7 @@ pub(crate) fn for_run(
     if allowance.is_multi_process() {
         rules.execute.push(program.path.clone());
     }
-    rules.execute.extend(program.starts.iter().flatten().cloned());
+    rules.execute.extend(program.program_folders.iter().flatten().cloned());
     if allowance.nodes {
         // Allow reading all of `/proc`. Each node later restricts itself to its own files there.
         rules.read.push("/proc".into());
@@ -93,7 +93,7 @@ pub(crate) fn for_run(
         rules.read.extend(NAME_RESOLUTION_FILES.map(PathBuf::from));
     }
     rules.limits = limits_with_paths(program, clock, allowance, paths);
-    if let (Some(scratch), Some(_)) = (paths.scratch, &program.starts) {
+    if let (Some(scratch), Some(_)) = (paths.scratch, &program.program_folders) {
         // Allow execution in the temporary folder, because tests may write a script there and run
         // it.
         rules.execute.push(scratch.to_owned());
@@ -128,7 +128,7 @@ fn limits_with_paths(
             .memory_bytes
             .map(|bytes| bytes.saturating_add(EXTRA_ADDRESS_BYTES)),
         processes: Some(match clock {
-            _ if program.starts.is_some() => PROCESSES + MAX_STARTED_PROGRAMS * cores() as u64,
+            _ if program.program_folders.is_some() => PROCESSES + MAX_STARTED_PROGRAMS * cores() as u64,
             _ if allowance.processes => PROCESSES,
             Clock::Sim if allowance.nodes => PROCESSES,
             Clock::Sim => MAX_RUNTIME_THREADS,

@@ -32,7 +32,7 @@ impl ScratchFolder {
             .prefix(&name_prefix("run"))
             .permissions(private)
             .tempdir_in(temp)?;
-        job.map_or(Ok(()), |job| job.give(folder.path()))?;
+        job.map_or(Ok(()), |job| job.transfer_ownership(folder.path()))?;
         Ok(Self(folder.keep()))
     }
 

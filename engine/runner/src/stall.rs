@@ -19,11 +19,11 @@ pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
 /// A time limit is extended by the time that a process was suspended or waited for a CPU. This
 /// constant is the maximum extension, as a multiple of the limit. The maximum is needed because a
 /// submission can suspend or starve itself.
-pub const MOST_LOST: u32 = 4;
+pub const MAX_EXTENSION_FACTOR: u32 = 4;
 
-/// Returns the maximum time by which the time limit `limit` is extended. See [`MOST_LOST`].
+/// Returns the maximum time by which the time limit `limit` is extended. See [`MAX_EXTENSION_FACTOR`].
 pub fn max_lost_time(limit: Duration) -> Duration {
-    limit.saturating_mul(MOST_LOST)
+    limit.saturating_mul(MAX_EXTENSION_FACTOR)
 }
 
 struct Heartbeat {

@@ -48,7 +48,7 @@ impl<'a> Starter<'a> {
             && let Some(child) = self.program.fork_servers.fork(server, cancel)
         {
             let sandbox_config = if server.key.reuses_memory {
-                job.and_then(|job| job.order_of_limits(rules.limits))
+                job.and_then(|job| job.limits_only_config(rules.limits))
             } else {
                 self.program.build_command(job, rules).1
             };
@@ -76,13 +76,13 @@ fn server_key(program: &Program, request: &Request, allowance: &Allowance) -> Op
     let can_fork = allowance.is_fully_simulated(request.clock)
         && request.trace.is_none()
         && program.fork_servers.are_usable();
-    let judge = program.judge.as_ref().filter(|judge| judge.obeys && can_fork)?;
+    let judge = program.judge.as_ref().filter(|judge| judge.confines_itself && can_fork)?;
     let rules = rules::for_run(program, request.clock, allowance, RunPaths::default());
     let reuses_memory = program.fork_servers.reuse_memory && !allowance.is_multi_process();
     // A run that shares the server's memory can modify the server, so the server must not have
     // extra permissions.
     let rules =
-        if reuses_memory { rules.for_forks_without_entry() } else { rules.for_fork_server() };
+        if reuses_memory { rules.for_forks_without_proc_self() } else { rules.for_fork_server() };
     Some(ServerKey { judge: judge.path.clone(), rules, reuses_memory })
 }
 

@@ -24,7 +24,7 @@ impl TraceFile {
     /// it to `destination`.
     pub(crate) fn new(destination: &Path, temp: &Path, job: &Job) -> io::Result<Self> {
         let temp_file = tempfile::Builder::new().prefix(&name_prefix("trace")).tempfile_in(temp)?;
-        job.give(temp_file.path())?;
+        job.transfer_ownership(temp_file.path())?;
         Ok(Self { temp_file, destination: destination.to_owned() })
     }
 

@@ -177,7 +177,7 @@ impl Watcher<'_> {
         let status = self.child.wait()?;
         let was_killed = status.signal() == Some(Signal::KILL.as_raw());
         let is_shutdown = stop_reason == StopReason::Exited
-            && (was_killed && self.cancel.is_cancelled() || self.cancel.explains(status));
+            && (was_killed && self.cancel.is_cancelled() || self.cancel.is_cause_of_exit(status));
         let (output, log) = self.output.finish();
         Ok(ProcessOutput {
             stop_reason: if is_shutdown { StopReason::Cancelled } else { stop_reason },

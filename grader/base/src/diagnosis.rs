@@ -52,7 +52,7 @@ const MAX_TOTAL_BYTES: usize = 32 << 20;
 impl Diagnosis {
     /// Records a compiler diagnostic if it is an error. Ignores warnings and the compiler's final
     /// summary.
-    pub fn hear(&mut self, diagnostic: Diagnostic) {
+    pub fn record_diagnostic(&mut self, diagnostic: Diagnostic) {
         let Diagnostic { level, message, code, rendered, spans } = diagnostic;
         if !level.starts_with("error") || message.starts_with(ABORTING_PREFIX) {
             return;
@@ -131,7 +131,7 @@ pub enum CompileError {
 impl CompileError {
     /// Returns a one-line summary of the failure, and the full text of the compiler errors. The
     /// full text is empty for `Other`.
-    pub fn told(&self) -> (String, String) {
+    pub fn summary_and_errors(&self) -> (String, String) {
         match self {
             Self::Other(reason) => (reason.clone(), String::new()),
             Self::Errors(diagnosis) => {
@@ -196,7 +196,7 @@ mod tests {
         let mut diagnosis = Diagnosis::default();
         let mut error_count = 0;
         while diagnosis.is_enough().is_continue() {
-            diagnosis.hear(error_diagnostic(&huge, &huge));
+            diagnosis.record_diagnostic(error_diagnostic(&huge, &huge));
             error_count += 1;
         }
         assert!(error_count < 100, "{error_count}");
@@ -206,7 +206,7 @@ mod tests {
         assert_eq!((diagnosis.count(), diagnosis.has("E0425")), (error_count, true));
 
         let mut diagnosis = Diagnosis::default();
-        (0..MAX_ERRORS).for_each(|_| diagnosis.hear(error_diagnostic("short", "short\n")));
+        (0..MAX_ERRORS).for_each(|_| diagnosis.record_diagnostic(error_diagnostic("short", "short\n")));
         assert!(diagnosis.is_enough().is_break());
     }
 
@@ -214,7 +214,7 @@ mod tests {
     fn control_characters_and_ci_commands_in_compiler_errors_are_escaped() {
         let mut diagnosis = Diagnosis::default();
         let message = "a\n::error::b";
-        diagnosis.hear(error_diagnostic(
+        diagnosis.record_diagnostic(error_diagnostic(
             message,
             &format!("\u{1b}[0m\u{1b}[1merror\u{1b}[0m: {message}\u{9b}2J\n"),
         ));

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use confine::{Limits, Placed, Sandbox, children};
+use confine::{Limits, PlacedProgram, Sandbox, children};
 use protocol::{Catalogue, Isolation, Request};
 use reports::remarks::Note;
 use runner::Program;
@@ -63,7 +63,7 @@ pub struct Harness {
     pub parts: Vec<Harness>,
     /// The executable files and the temporary folder that runs are started from. They are deleted
     /// when the harness is dropped.
-    pub files: (Vec<Placed>, Option<TempDir>),
+    pub files: (Vec<PlacedProgram>, Option<TempDir>),
     /// The sandbox in which the processes of the harness run.
     pub sandbox: Sandbox,
     /// The process isolation of the runs, or `None` if the backend offers no choice.
@@ -90,7 +90,7 @@ impl Harness {
     /// ownership of `files`, from which the program is started.
     pub fn new(
         program: Program,
-        files: (Vec<Placed>, Option<TempDir>),
+        files: (Vec<PlacedProgram>, Option<TempDir>),
         sandbox: &Sandbox,
         catalogue: Catalogue,
     ) -> Self {
@@ -116,7 +116,7 @@ impl Harness {
         let Program { command, judge, .. } = &self.program;
         command.is_none()
             && self.isolation != Some(Isolation::None)
-            && judge.as_ref().is_none_or(|judge| judge.obeys)
+            && judge.as_ref().is_none_or(|judge| judge.confines_itself)
     }
 
     /// Returns whether the submission may contain code that runs before `main`.
@@ -127,7 +127,7 @@ impl Harness {
     /// Returns the command that benchmarks the runtime with this submission. The caller can append
     /// more arguments.
     pub fn bench(&self) -> Command {
-        let Program { path, judge, joined, .. } = &self.program;
+        let Program { path, judge, linked_judge: joined, .. } = &self.program;
         let judge = joined.as_ref().or(judge.as_ref().map(|judge| &judge.path));
         let mut command = Command::new(judge.unwrap_or(path));
         command.arg("bench").arg("--node").arg(path);
@@ -170,7 +170,7 @@ pub fn adopt_orphans() {
 
 /// Makes `program` available at a path from which sandboxed runs can execute it. A cached
 /// program is checked for damage whenever a run fails.
-pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
+pub fn place(program: &Path, sandbox: &Sandbox) -> Result<PlacedProgram> {
     let guard = cache::track_program(program);
     sandbox.place(program).map(|placed| placed.with_guard(guard)).map_err(|error| {
         let program = program.display();

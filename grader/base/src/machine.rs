@@ -279,7 +279,7 @@ fn check_threads(count: usize) -> Result<()> {
 ///
 /// # Errors
 /// Returns an error if a thread cannot be started.
-pub fn at_once<T: Send, R: Send>(
+pub fn map_on_threads<T: Send, R: Send>(
     items: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
 ) -> Result<Vec<R>> {

@@ -115,7 +115,7 @@ pub fn run_within(
                 }
             },
             recv(exit_check) -> _ => match child.try_wait()? {
-                Some(status) if interrupt.cancel().explains(status) => {
+                Some(status) if interrupt.cancel().is_cause_of_exit(status) => {
                     return Ok(Ok(End::Interrupted));
                 }
                 Some(status) => return Ok(Ok(End::Exited(status))),

@@ -60,7 +60,7 @@ pub fn wait_for_lock(mut try_lock: impl FnMut() -> Result<(), TryLockError>) -> 
 /// this if the process ends while other threads are still working.
 pub fn abandon_work() {
     confine::children::end_all();
-    terminal::keys::give_back();
+    terminal::keys::restore_terminal();
     crate::leftovers::remove_own();
 }
 

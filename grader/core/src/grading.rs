@@ -187,7 +187,7 @@ impl<'a> Grading<'a> {
         }
         let retries = tests.iter().filter(|_| self.points_rule.is_some()).map(|test| {
             let program = programs.get(&test.id).unwrap_or(&program);
-            RetryState::new(plan.count, program.starts.is_some())
+            RetryState::new(plan.count, program.program_folders.is_some())
         });
         let first_run_program = program.command.clone().map(|command| Program {
             command: Some(NodeCommand { check_determinism: true, ..command }),
@@ -243,7 +243,7 @@ impl<'a> Grading<'a> {
         let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
         let warning = lock_rules::warning(self.harness, contracts);
         notes.extend(warning.map(|text| Note::new(&text, Subject::Warning)));
-        if let (Clock::Sim, Err(reason)) = (environment.clock, runner::addresses::fix()) {
+        if let (Clock::Sim, Err(reason)) = (environment.clock, runner::addresses::disable_randomization()) {
             let text = format!(
                 "{reason}. Two runs with the same seed may differ if the code hashes memory \
                  addresses"
@@ -294,7 +294,7 @@ impl<'a> Grading<'a> {
         let requested = self.harness.isolation?;
         let is_isolated = |suite: &SuiteInfo| {
             let clock = suite.clock(self.plan.environment.clock);
-            suite.processes || requested.of_run(false, clock) == Isolation::Full
+            suite.processes || requested.for_run(false, clock) == Isolation::Full
         };
         let has_runs = |suite: &&SuiteInfo| suite.implemented && suite.kind != SuiteKind::Reads;
         let mut suites = self.suites.iter().filter(has_runs).peekable();

@@ -21,7 +21,7 @@ const fn enable(lint: &'static str, why: &'static str) -> Lint {
 }
 
 /// All enabled lints, in the order in which they are passed to the compiler.
-pub const LOOKED_FOR: &[Lint] = &[
+pub const ENABLED_LINTS: &[Lint] = &[
     // Compiler lints that are enabled in addition to the default warnings.
     enable("missing_docs", "every public item should have a documentation comment"),
     enable("unused", "unused code distracts the reader, and an ignored result can hide an error"),
@@ -387,8 +387,8 @@ mod tests {
 
     #[test]
     fn each_lint_is_listed_once_with_a_reason() {
-        for (index, Lint { lint, why, .. }) in LOOKED_FOR.iter().enumerate() {
-            assert!(LOOKED_FOR[..index].iter().all(|other| other.lint != *lint), "{lint} twice");
+        for (index, Lint { lint, why, .. }) in ENABLED_LINTS.iter().enumerate() {
+            assert!(ENABLED_LINTS[..index].iter().all(|other| other.lint != *lint), "{lint} twice");
             assert!(!why.is_empty(), "{lint}");
         }
         assert!(UNUSED_LINTS.is_sorted());

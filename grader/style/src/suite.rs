@@ -8,7 +8,7 @@ use crate::{Findings, Rule};
 pub const ID: &str = "style";
 
 /// Maximum number of findings that are listed in the failure of one rule.
-pub const MOST_LISTED: usize = 100;
+pub const MAX_LISTED_FINDINGS: usize = 100;
 
 /// Returns the description of the style suite. `points` returns the points for each rule, which are
 /// [`Rule::default_points`] unless the course overrides them.
@@ -56,7 +56,7 @@ pub fn failure(outcome: &Findings, rule: Rule) -> Option<Failure> {
     };
     let mut findings = outcome.of(rule);
     let mut details: Vec<String> =
-        findings.by_ref().take(MOST_LISTED).map(ToString::to_string).collect();
+        findings.by_ref().take(MAX_LISTED_FINDINGS).map(ToString::to_string).collect();
     if let more @ 1.. = findings.count() {
         details.push(format!("and {more} more"));
     }
@@ -83,19 +83,19 @@ mod tests {
 
     #[test]
     fn only_the_violated_style_rule_fails() {
-        let outcome = sample_findings(Rule::Unused, MOST_LISTED + 23);
+        let outcome = sample_findings(Rule::Unused, MAX_LISTED_FINDINGS + 23);
         let failure = failure(&outcome, Rule::Unused).unwrap();
         assert_eq!((failure.kind, &*failure.message), (FailureKind::Style, "123 findings"));
         assert_eq!(failure.details[1], "src/lib.rs:2: it says so");
-        assert_eq!(failure.details.len(), MOST_LISTED + 1);
-        assert_eq!(failure.details[MOST_LISTED], "and 23 more");
+        assert_eq!(failure.details.len(), MAX_LISTED_FINDINGS + 1);
+        assert_eq!(failure.details[MAX_LISTED_FINDINGS], "and 23 more");
         assert_eq!(super::failure(&outcome, Rule::Lints), None);
     }
 
     #[test]
     fn failure_lists_all_style_violations_up_to_the_limit() {
-        let failure = failure(&sample_findings(Rule::Lints, MOST_LISTED), Rule::Lints).unwrap();
-        assert_eq!(failure.details.len(), MOST_LISTED);
+        let failure = failure(&sample_findings(Rule::Lints, MAX_LISTED_FINDINGS), Rule::Lints).unwrap();
+        assert_eq!(failure.details.len(), MAX_LISTED_FINDINGS);
         assert_eq!(
             super::failure(&sample_findings(Rule::Lints, 1), Rule::Lints).unwrap().message,
             "1 finding"

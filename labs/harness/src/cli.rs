@@ -114,7 +114,7 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         );
         Cli::command().error(ErrorKind::InvalidValue, message).exit();
     };
-    if let Err(reason) = runner::addresses::fix() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
         eprintln!("note: {reason}");
     }
     let seed = args.seed.map_or_else(runner::secret::default_seed, Ok)?;
@@ -153,7 +153,7 @@ fn print_list(harness: Harness, json: bool, suites_only: bool) -> io::Result<Exi
     let offer = match judge::node_program() {
         _ if suites_only => None,
         Some(node) => judge::query_offer(&node),
-        None => offer::of(harness.submission),
+        None => offer::from_submission(harness.submission),
     };
     if offer.is_none() && !suites_only {
         return Ok(ExitCode::FAILURE);

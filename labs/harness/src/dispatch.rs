@@ -25,7 +25,7 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         if role == json_lines::sealed::ROLE {
             return json_lines::sealed::split_off();
         }
-        return node::program::play(&role, harness.submission);
+        return node::program::run_role(&role, harness.submission);
     }
     let first_argument = std::env::args_os().nth(1);
     match first_argument.as_deref().and_then(OsStr::to_str) {

@@ -111,7 +111,7 @@ fn context_adapter(
         let context = context.with_locks(locks).with_slow_starts(has_command);
         let context = context.with_traffic_limits(limits);
         match nodes {
-            Some(nodes) => context.with_lives(move || host::stand_still(|| nodes.threads())),
+            Some(nodes) => context.with_lives(move || host::run_frozen(|| nodes.threads())),
             // Report no threads for servers in other languages. The threads that communicate with
             // them belong to the toolkit, and would not help a student.
             None if has_command => context.with_lives(Vec::new),

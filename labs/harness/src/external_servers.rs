@@ -138,7 +138,7 @@ fn check_determinism(
     let command = command.filter(|command| failure.is_some() || command.check_determinism);
     // Do not replay under a debugger, because each breakpoint would be hit a second time.
     let command = command.filter(|_| !protocol::debugging::is_on());
-    let difference = command.and_then(|command| lives.retell(command, failure.is_none()));
+    let difference = command.and_then(|command| lives.check_by_replay(command, failure.is_none()));
     match (failure, difference) {
         (Some(mut failure), Some(difference)) => {
             failure.details.push(difference.message);
@@ -212,9 +212,9 @@ impl SpecialRun<'_> {
                     "test `{test}` failed, so the protocol check did not cover the rest of that \
                      test. The failure was: {message}"
                 ));
-                lives.unanswered().or_else(|| lives.retell(command, true))
+                lives.unanswered().or_else(|| lives.check_by_replay(command, true))
             }
-            None => lives.retell(command, true),
+            None => lives.check_by_replay(command, true),
         };
         Ok(failure.into_iter().fold(record, with_failure))
     }

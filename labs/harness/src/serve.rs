@@ -4,7 +4,7 @@ use std::io;
 use std::time::Instant;
 
 use labrt::exit_now;
-use node::private::{PrivateOutput, close_input, harden, hold_entry};
+use node::private::{PrivateOutput, close_input, harden, keep_proc_self_open};
 use protocol::{PROTOCOL, Request, Verdict};
 use runner::fork_server;
 use rustix::stdio::stdin;
@@ -60,8 +60,8 @@ fn handle_request(harness: Harness, is_fork: bool) -> ! {
     let start = Instant::now();
     let (output, request) = output_and_request.unwrap_or_else(|error| exit_with_error(&error));
     match &request.order {
-        Some(order) if is_fork => confine::obey_in_fork(order),
-        Some(order) => confine::obey(order),
+        Some(order) if is_fork => confine::confine_fork(order),
+        Some(order) => confine::confine_self(order),
         None => {}
     }
     if !is_fork {
@@ -69,7 +69,7 @@ fn handle_request(harness: Harness, is_fork: bool) -> ! {
         labrt::host::prepare_thread(HEAP_BYTES);
     }
     harden();
-    hold_entry();
+    keep_proc_self_open();
     if request.node.is_none() && request.command.is_none() {
         node::debugger::wait();
     }
@@ -98,13 +98,13 @@ fn fork_if_requested(harness: Harness) -> io::Result<bool> {
     let control = std::os::fd::OwnedFd::from(PrivateOutput::take()?.into_file()).into();
     let order = read_input_line()?;
     if !order.is_empty() {
-        let obey = if reuses_memory { confine::obey_for_forks } else { confine::obey };
+        let obey = if reuses_memory { confine::confine_self_and_forks } else { confine::confine_self };
         obey(&String::from_utf8_lossy(&order));
     }
     harden();
     labrt::host::prepare_thread(if reuses_memory { REUSED_HEAP_BYTES } else { HEAP_BYTES });
     if reuses_memory {
-        hold_entry();
+        keep_proc_self_open();
         node::template::serve_in_own_memory(&control, &|| handle_request(harness, true));
     }
     node::template::fork_runs(control)?;

@@ -119,7 +119,7 @@ pub(super) type Line = protocol::trace::Line<String>;
 /// Parses one trace line and sanitizes its strings. Returns `None` for an internal event of the
 /// `labrt` runtime.
 fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
-    if protocol::trace::line::is_of_the_runtime(bytes) {
+    if protocol::trace::line::is_runtime_event(bytes) {
         return Ok(None);
     }
     let mut line: Line = serde_json::from_slice(bytes)?;

@@ -111,7 +111,7 @@ fn sandboxed_program_exits_when_the_parent_is_killed() {
 fn wait_for_a_confined_child() -> ExitCode {
     let sandbox = confine::Sandbox::new(confine::Mode::Auto).expect("nothing is required");
     let job = sandbox.job().expect("a job");
-    let mut command = job.command("/bin/sh".as_ref(), &confine::Rules::of_system());
+    let mut command = job.command("/bin/sh".as_ref(), &confine::Rules::for_system_programs());
     let mut child = command.args(["-c", "echo $$; exec sleep 1000"]).spawn().expect("started");
     child.wait().expect("a child");
     ExitCode::SUCCESS

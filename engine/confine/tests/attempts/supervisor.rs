@@ -34,9 +34,9 @@ pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) ->
     fs::set_permissions(&hidden_file, Permissions::from_mode(0o755)).expect("its owner's");
     let work_folder = folder.join("work");
     fs::create_dir(&work_folder).expect("a folder");
-    job.give(&work_folder).expect("given");
+    job.transfer_ownership(&work_folder).expect("given");
     let rules = Rules {
-        write: [Rules::of_system().write, vec![work_folder]].concat(),
+        write: [Rules::for_system_programs().write, vec![work_folder]].concat(),
         limits: Limits {
             address_bytes: Some(10 << 30),
             processes: Some(300),
@@ -45,7 +45,7 @@ pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) ->
             cpu_s: Some(60),
         },
         environment: vec![("GIVEN".into(), "given".into())],
-        ..Rules::of_system()
+        ..Rules::for_system_programs()
     };
 
     // Open the sockets that the network attempts try to reach.

@@ -120,7 +120,7 @@ impl TemplateProcess {
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
         let mut ancillary = SendAncillaryBuffer::new(&mut space);
         ancillary.push(SendAncillaryMessage::ScmRights(&descriptors));
-        let message = [order::BEGIN, 0, 0, 0, 0];
+        let message = [order::START, 0, 0, 0, 0];
         let control = self.control.as_ref().unwrap();
         sendmsg(control, &[IoSlice::new(&message)], &mut ancillary, SendFlags::NOSIGNAL).unwrap();
         let mut pipes = Pipes::new(File::from(our_from), File::from(our_to));

@@ -8,14 +8,14 @@ use thiserror::Error;
 
 /// Maximum size of a frame in bytes, excluding the length prefix. A larger frame is rejected before
 /// its body is read.
-pub const MOST_BYTES: usize = 64 << 20;
+pub const MAX_FRAME_BYTES: usize = 64 << 20;
 
 /// Size of a frame's length prefix, in bytes.
 const PREFIX_BYTES: usize = 4;
 
 /// An error in sending or receiving a message between the judge and a node.
 #[derive(Debug, Error)]
-pub enum Broken {
+pub enum FrameError {
     /// The other process closed its end of the pipe, either between frames or in the middle of a
     /// frame.
     #[error("the pipe between the test and the submission's process was closed")]
@@ -26,7 +26,7 @@ pub enum Broken {
     /// The frame exceeds the maximum size. The field is the frame's length in bytes.
     #[error(
         "a message between the test and the submission's process has {0} bytes, but the limit is \
-         {MOST_BYTES} bytes"
+         {MAX_FRAME_BYTES} bytes"
     )]
     TooLong(usize),
     /// The `ticket` in a node's report does not match the `ticket` of the current turn.
@@ -62,7 +62,7 @@ impl<R: Read, W: Write> Channel<R, W> {
     ///
     /// # Errors
     /// Returns the same errors as [`Sender::send`].
-    pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
+    pub fn send(&mut self, message: &impl Serialize) -> Result<(), FrameError> {
         self.sender.send(message)
     }
 
@@ -70,7 +70,7 @@ impl<R: Read, W: Write> Channel<R, W> {
     ///
     /// # Errors
     /// Returns the same errors as [`Receiver::receive`].
-    pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, Broken> {
+    pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, FrameError> {
         self.receiver.receive()
     }
 
@@ -98,18 +98,18 @@ impl<W: Write> Sender<W> {
     /// # Errors
     /// Fails if the pipe is closed or fails, or if the message cannot be encoded or exceeds the
     /// maximum frame size.
-    pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
+    pub fn send(&mut self, message: &impl Serialize) -> Result<(), FrameError> {
         self.buffer.clear();
         self.buffer.extend([0; PREFIX_BYTES]);
-        postcard::to_extend(message, &mut self.buffer).map_err(|_| Broken::Malformed)?;
+        postcard::to_extend(message, &mut self.buffer).map_err(|_| FrameError::Malformed)?;
         let length = self.buffer.len() - PREFIX_BYTES;
-        if length > MOST_BYTES {
-            return Err(Broken::TooLong(length));
+        if length > MAX_FRAME_BYTES {
+            return Err(FrameError::TooLong(length));
         }
         self.buffer[..PREFIX_BYTES].copy_from_slice(&(length as u32).to_le_bytes());
         self.writer.write_all(&self.buffer).map_err(|error| match error.kind() {
-            io::ErrorKind::BrokenPipe => Broken::Closed,
-            _ => Broken::Pipe(error),
+            io::ErrorKind::BrokenPipe => FrameError::Closed,
+            _ => FrameError::Pipe(error),
         })
     }
 }
@@ -132,12 +132,12 @@ impl<R: Read> Receiver<R> {
     ///
     /// # Errors
     /// Fails if the pipe is closed or fails, or if the frame is too long or malformed.
-    pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, Broken> {
+    pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, FrameError> {
         self.fill(PREFIX_BYTES)?;
         let prefix = self.buffer[..PREFIX_BYTES].try_into().expect("four bytes");
         let length = u32::from_le_bytes(prefix) as usize;
-        if length > MOST_BYTES {
-            return Err(Broken::TooLong(length));
+        if length > MAX_FRAME_BYTES {
+            return Err(FrameError::TooLong(length));
         }
         let end = PREFIX_BYTES + length;
         self.fill(end)?;
@@ -149,20 +149,20 @@ impl<R: Read> Receiver<R> {
 
     /// Reads until the buffer contains at least `min_bytes` bytes. The buffer grows only as data
     /// arrives, so a false length prefix cannot cause a large allocation.
-    fn fill(&mut self, min_bytes: usize) -> Result<(), Broken> {
+    fn fill(&mut self, min_bytes: usize) -> Result<(), FrameError> {
         while self.filled < min_bytes {
             if self.filled == self.buffer.len() {
                 self.buffer.resize(2 * self.filled, 0);
             }
             match self.reader.read(&mut self.buffer[self.filled..]) {
-                Ok(0) => return Err(Broken::Closed),
+                Ok(0) => return Err(FrameError::Closed),
                 Ok(count) => self.filled += count,
                 Err(error) => match error.kind() {
                     io::ErrorKind::Interrupted => {}
                     // A socket returns this error if the peer closed its end while it still had
                     // unread data.
-                    io::ErrorKind::ConnectionReset => return Err(Broken::Closed),
-                    _ => return Err(Broken::Pipe(error)),
+                    io::ErrorKind::ConnectionReset => return Err(FrameError::Closed),
+                    _ => return Err(FrameError::Pipe(error)),
                 },
             }
         }
@@ -171,8 +171,8 @@ impl<R: Read> Receiver<R> {
 }
 
 /// Decodes `frame`, which must contain exactly one message.
-fn decode<T: DeserializeOwned>(frame: &[u8]) -> Result<T, Broken> {
-    postcard::from_bytes_exact(frame).map_err(|_| Broken::Malformed)
+fn decode<T: DeserializeOwned>(frame: &[u8]) -> Result<T, FrameError> {
+    postcard::from_bytes_exact(frame).map_err(|_| FrameError::Malformed)
 }
 
 #[cfg(test)]
@@ -197,21 +197,21 @@ mod tests {
         let mut sender = channel(&[]);
         sender.send(&(report(&[]), report(&[]))).unwrap();
         let mut receiver = channel(&sender.sender.writer);
-        assert!(matches!(receiver.receive::<Report>(), Err(Broken::Malformed)));
+        assert!(matches!(receiver.receive::<Report>(), Err(FrameError::Malformed)));
     }
 
     #[test]
     fn receiver_rejects_an_oversized_frame_without_buffering() {
         let mut receiver = channel(&[0xff; 100]);
-        assert!(matches!(receiver.receive::<Report>(), Err(Broken::TooLong(_))));
+        assert!(matches!(receiver.receive::<Report>(), Err(FrameError::TooLong(_))));
         assert!(receiver.receiver.buffer.len() <= 4096);
     }
 
     #[test]
     fn length_prefix_alone_does_not_cause_a_large_allocation() {
-        let length = (MOST_BYTES as u32).to_le_bytes();
+        let length = (MAX_FRAME_BYTES as u32).to_le_bytes();
         let mut receiver = channel(&length);
-        assert!(matches!(receiver.receive::<Report>(), Err(Broken::Closed)));
+        assert!(matches!(receiver.receive::<Report>(), Err(FrameError::Closed)));
         assert!(receiver.receiver.buffer.len() <= 8192);
     }
 
@@ -240,7 +240,7 @@ mod tests {
             for sizes in &sizes {
                 prop_assert_eq!(receiver.receive::<Report>().unwrap(), report(sizes));
             }
-            prop_assert!(matches!(receiver.receive::<Report>(), Err(Broken::Closed)));
+            prop_assert!(matches!(receiver.receive::<Report>(), Err(FrameError::Closed)));
         }
 
         #[test]

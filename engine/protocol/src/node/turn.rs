@@ -122,7 +122,7 @@ pub struct Start {
 }
 
 /// The placeholder call ID that a node uses while it is constructing its object.
-pub const MAKING: u32 = u32::MAX;
+pub const CONSTRUCTOR_CALL: u32 = u32::MAX;
 
 /// An action or result that a node reports to the judge.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -10,7 +10,7 @@ use super::Kind;
 
 /// Maximum length of a label or text in a trace line, in bytes. Longer strings are truncated. No
 /// message for users needs more space.
-pub const MOST_TEXT: usize = 4096;
+pub const MAX_TEXT_BYTES: usize = 4096;
 
 /// One event in a trace file. It can be [written](Self::write) with any `Text` type that implements
 /// `Display`, and is deserialized with serde as a `Line<String>`.
@@ -56,7 +56,7 @@ impl<Text: Display> Line<Text> {
 
 /// Returns whether `line` contains one of the runtime's own kinds of event, as most lines do. This
 /// check is much faster than parsing the line.
-pub fn is_of_the_runtime(line: &[u8]) -> bool {
+pub fn is_runtime_event(line: &[u8]) -> bool {
     // A plain search for the key is safe, because quotes inside string values are escaped.
     const CODE_KEY: &[u8] = br#""code":"#;
     let code = || {
@@ -64,7 +64,7 @@ pub fn is_of_the_runtime(line: &[u8]) -> bool {
         let digits = line[offset + CODE_KEY.len()..].split(|byte| !byte.is_ascii_digit()).next()?;
         str::from_utf8(digits).ok()?.parse::<u16>().ok()
     };
-    code().is_some_and(|code| code <= Kind::LAST_OF_THE_RUNTIME)
+    code().is_some_and(|code| code <= Kind::MAX_RUNTIME_CODE)
 }
 
 fn deserialize_hex<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
@@ -75,7 +75,7 @@ fn write_json_string(buffer: &mut Vec<u8>, text: impl Display) {
     buffer.push(b'"');
     // Ignore errors. If the text fails to format or is too long, the part that was already written
     // is kept.
-    let _ = write!(JsonEscaper { buffer, bytes_left: MOST_TEXT }, "{text}");
+    let _ = write!(JsonEscaper { buffer, bytes_left: MAX_TEXT_BYTES }, "{text}");
     buffer.push(b'"');
 }
 
@@ -125,7 +125,7 @@ mod tests {
             let line = Line { ns, thread, label, code, kind, object, data, text };
             let bytes = to_bytes(&line);
             prop_assert_eq!(bytes.iter().position(|byte| *byte == b'\n'), Some(bytes.len() - 1));
-            prop_assert_eq!(is_of_the_runtime(&bytes), code < 100);
+            prop_assert_eq!(is_runtime_event(&bytes), code < 100);
             prop_assert_eq!(serde_json::from_slice::<Line<String>>(&bytes).unwrap(), line);
         }
     }
@@ -141,6 +141,6 @@ mod tests {
         let mut bytes = Vec::new();
         write_json_string(&mut bytes, endless);
         let text: String = serde_json::from_slice(&bytes).unwrap();
-        assert!(text.len() <= MOST_TEXT && text.starts_with("no end ä\nno end"), "{text}");
+        assert!(text.len() <= MAX_TEXT_BYTES && text.starts_with("no end ä\nno end"), "{text}");
     }
 }

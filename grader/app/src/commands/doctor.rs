@@ -356,7 +356,7 @@ fn check_network(base: &BaseConfig) -> CheckOutcome {
 }
 
 fn check_determinism() -> CheckOutcome {
-    match runner::addresses::fix() {
+    match runner::addresses::disable_randomization() {
         Ok(()) => Satisfied("runs on the simulated clock can be replayed exactly".to_owned()),
         Err(reason) => Degraded(format!(
             "{reason}. A replay may differ from the original run if a hash value depends on memory \

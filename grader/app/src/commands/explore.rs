@@ -63,7 +63,7 @@ fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -
     }
     // `--isolation auto` isolates the first run of each test. An exploration has no tests, so none
     // of its runs is treated as a first run.
-    let isolation = harness.isolation.map(|isolation| isolation.of_run(false, Clock::Sim));
+    let isolation = harness.isolation.map(|isolation| isolation.for_run(false, Clock::Sim));
     Ok(Harness { isolation, ..harness })
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8
     if plan.no_run {
         return Ok(PASSED);
     }
-    if let Err(reason) = runner::addresses::fix() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
         terminal::warn(&format!(
             "{reason}. Runs with the same seed may differ if a hash value depends on memory \
              addresses"

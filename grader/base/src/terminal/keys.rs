@@ -67,7 +67,7 @@ impl Drop for Keys {
 
 /// Restores the original terminal settings if they were changed. Call this function when the
 /// command ends.
-pub fn give_back() {
+pub fn restore_terminal() {
     if let Some(original) = lock_keyboard().original.take() {
         // Discard pending input, because it was not meant for the shell. Ignore errors, because a
         // closed terminal does not need to be restored.

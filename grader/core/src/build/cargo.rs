@@ -379,7 +379,7 @@ impl CargoOutput {
                     });
                 }
             }
-            Ok(Message::Diagnosis { message }) => self.diagnosis.hear(message),
+            Ok(Message::Diagnosis { message }) => self.diagnosis.record_diagnostic(message),
             _ => {}
         }
     }

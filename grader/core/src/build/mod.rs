@@ -80,7 +80,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use confine::{Placed, Sandbox};
+use confine::{PlacedProgram, Sandbox};
 pub use grader_base::harness::{Harness, Needs};
 use grader_base::harness::{adopt_orphans, place};
 use grader_base::{cache, diagnosis};
@@ -123,7 +123,7 @@ fn harness_from_executable(
 
 /// Makes a submission's `program` available to sandboxed runs. The program cannot be evicted from
 /// the cache until the returned value is dropped.
-fn place_cached(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
+fn place_cached(program: &Path, sandbox: &Sandbox) -> Result<PlacedProgram> {
     let hold = cache::hold(program.parent().unwrap_or(program));
     Ok(place(program, sandbox)?.with_lock(hold.into_lock()))
 }
@@ -377,7 +377,7 @@ impl RustBuilder<'_> {
         changes::check_labs(&catalogue, settings)?;
         let locks = rust::read_found_locks(program)?;
         let (path, anew) = (judge.path().to_owned(), settings.may_run_before_main());
-        let judge_config = Some(Judge { path, locks, anew, obeys: true });
+        let judge_config = Some(Judge { path, locks, anew, confines_itself: true });
         let program =
             Program { judge: judge_config, ..Program::confined(executable.path(), sandbox) };
         let harness = Harness::new(program, (vec![executable, judge], None), sandbox, catalogue);
@@ -406,7 +406,7 @@ impl RustBuilder<'_> {
         let mut harness = self.harness_for_program(&programs.node)?;
         if let Some(joined) = &programs.single_process {
             let executable = place_cached(joined, self.sandbox)?;
-            harness.program.joined = Some(executable.path().to_owned());
+            harness.program.linked_judge = Some(executable.path().to_owned());
             harness.files.0.push(executable);
         }
         apply_course_changes(Harness { isolation: Some(isolation), ..harness }, self.settings)
@@ -437,7 +437,7 @@ impl RustBuilder<'_> {
         // The judge contains no code of the submission, so it can confine itself and needs no
         // launcher.
         let (path, locks) = (program.path.clone(), protocol::Locks::default());
-        let judge = Some(Judge { path, locks, anew: false, obeys: true });
+        let judge = Some(Judge { path, locks, anew: false, confines_itself: true });
         let program =
             Program { sources: readable_folders, command: Some(command), judge, ..program };
         let mut harness = Harness {

@@ -116,7 +116,7 @@ impl RustBuilder<'_> {
             incremental_dir: None,
         };
         let link_error = |error: CompileError| {
-            let (reason, details) = error.told();
+            let (reason, details) = error.summary_and_errors();
             machine::fault(
                 "cannot link the toolkit's reference solutions into an executable",
                 reason,
@@ -267,7 +267,7 @@ const NOT_FOUND_ERROR_CODES: &[&str] = &["E0425", "E0603"];
 /// Returns the error for a failed build of the toolkit's own sample submission, which indicates a
 /// problem with the machine.
 fn sample_build_error(error: CompileError) -> Stop {
-    let (reason, details) = error.told();
+    let (reason, details) = error.summary_and_errors();
     machine::fault("cannot build the grader's own sample submission on this machine", reason)
         .with_details(details)
 }
@@ -275,7 +275,7 @@ fn sample_build_error(error: CompileError) -> Stop {
 /// Returns the error for a submission that does not compile.
 fn submission_build_error(package: &Package, error: &CompileError) -> Stop {
     let Package { name, path } = package;
-    let (mut reason, mut details) = error.told();
+    let (mut reason, mut details) = error.summary_and_errors();
     let has_code =
         |code: &&str| matches!(error, CompileError::Errors(diagnosis) if diagnosis.has(code));
     if UNSAFE_LINTS.iter().any(has_code) {

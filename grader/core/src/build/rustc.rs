@@ -103,7 +103,7 @@ impl ToolInvocation<'_> {
         let exit = self.run(Stdio::null(), interrupt, |line| {
             let Line::Err(line) = line else { return ControlFlow::Continue(()) };
             match serde_json::from_str::<Diagnostic>(&line) {
-                Ok(diagnostic) => diagnosis.hear(diagnostic),
+                Ok(diagnostic) => diagnosis.record_diagnostic(diagnostic),
                 Err(_) if line.trim().is_empty() => {}
                 // Hide the compiler's advice to raise `RUST_MIN_STACK`, because the user cannot set
                 // that variable in the sandbox.
@@ -183,20 +183,20 @@ impl ToolInvocation<'_> {
             return self.sandbox.own_job();
         }
         let job = self.sandbox.job()?;
-        job.give(self.output_dir)?;
+        job.transfer_ownership(self.output_dir)?;
         // Transfer ownership of the incremental cache, because an earlier invocation may have run
         // under another user ID.
         let existing = Walk::new(self.output_dir, Links::Refused).flatten();
         for entry in existing
             .filter(|entry| entry.relative.starts_with(INCREMENTAL_DIR) && !entry.kind.is_symlink())
         {
-            job.give(&entry.path)?;
+            job.transfer_ownership(&entry.path)?;
         }
         Ok(job)
     }
 
     fn command(&self, job: &Job) -> Command {
-        let mut rules = Rules::of_system();
+        let mut rules = Rules::for_system_programs();
         rules.read.push(self.library_dir.to_owned());
         rules.read.extend(self.readable_files.iter().cloned());
         rules.execute.push(self.compiler.sysroot.clone());

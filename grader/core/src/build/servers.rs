@@ -281,7 +281,7 @@ pub fn isolation_warning(sandbox: &Sandbox) -> Option<String> {
     let needed = sandbox.protections().into_iter();
     let needed =
         needed.filter(|protection| matches!(protection.kind, Kind::Files | Kind::SystemCalls));
-    let missing = needed.filter_map(|Protection { kind, standing }| {
+    let missing = needed.filter_map(|Protection { kind, status: standing }| {
         Some(format!("the sandbox cannot restrict access to {kind} ({})", standing.err()?))
     });
     let missing: Vec<String> = missing.collect();

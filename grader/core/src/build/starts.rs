@@ -151,9 +151,9 @@ impl StartupOptimizer<'_> {
         let output_folder = stage.path().join("made");
         fs::create_dir(&output_folder)
             .and_then(|()| initial_files.write(&output_folder))
-            .and_then(|()| job.give(&output_folder))
+            .and_then(|()| job.transfer_ownership(&output_folder))
             .ok()?;
-        let mut rules = Rules::of_server(&self.program.sources);
+        let mut rules = Rules::for_server(&self.program.sources);
         rules.write.push(output_folder.clone());
         let allowance = conversation::conversation_allowance();
         let limits = runner::limits(self.program, Clock::Sim, &allowance);

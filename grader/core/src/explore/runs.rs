@@ -125,7 +125,7 @@ impl<'a> ExploreWorkers<'a> {
                 player.catalogue.explorers.clone().unwrap_or_default(),
             )
         } else {
-            let isolation = harness.isolation.unwrap_or(Isolation::Full).of_run(false, Clock::Sim);
+            let isolation = harness.isolation.unwrap_or(Isolation::Full).for_run(false, Clock::Sim);
             let allowance = Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, 0.0) };
             let implemented = harness.catalogue.suites.iter().filter(|suite| suite.implemented);
             (

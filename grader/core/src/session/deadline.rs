@@ -130,13 +130,13 @@ fn wait_for(deadline: Deadline, done: &Receiver<()>) -> bool {
 /// Returns `time_limit` plus the time in which the runs that use `cancel` were suspended or waited
 /// for a CPU. The extension is capped at a fixed multiple of `time_limit`.
 pub fn extended_limit(time_limit: Duration, cancel: &CancelToken) -> Duration {
-    time_limit.saturating_add(cancel.lost().min(time_limit.saturating_mul(stall::MOST_LOST)))
+    time_limit.saturating_add(cancel.lost().min(time_limit.saturating_mul(stall::MAX_EXTENSION_FACTOR)))
 }
 
 /// Returns whether the lost time exceeds the maximum extension of `time_limit`. The lost time is
 /// the time in which the runs that use `cancel` were suspended or waited for a CPU.
 pub fn is_starved(time_limit: Duration, cancel: &CancelToken) -> bool {
-    cancel.lost() > time_limit.saturating_mul(stall::MOST_LOST)
+    cancel.lost() > time_limit.saturating_mul(stall::MAX_EXTENSION_FACTOR)
 }
 
 /// Calls `work`. If `deadline` is set and passes before `work` returns, triggers `cancel`.

@@ -47,7 +47,7 @@ pub fn harness_sandbox_info(harness: &Harness, clock: Clock) -> reports::Sandbox
 /// Returns the report section that lists the protections of `sandbox`. `may_run_before_main`
 /// specifies whether the submission may contain code that runs before `main`.
 pub fn sandbox_info(sandbox: &Sandbox, may_run_before_main: bool) -> reports::Sandbox {
-    let to_reported = |Protection { kind, standing }| {
+    let to_reported = |Protection { kind, status: standing }| {
         let name = kind.to_string();
         if kind == Kind::Clocks && may_run_before_main && standing.is_ok() {
             let reason = "the course's settings allow code that can read the system clocks before \

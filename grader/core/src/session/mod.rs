@@ -162,7 +162,7 @@ impl PlannedTest {
         if self.allowance.processes {
             Isolation::Full
         } else {
-            isolation.of_run(is_first, self.clock)
+            isolation.for_run(is_first, self.clock)
         }
     }
 

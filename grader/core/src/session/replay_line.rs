@@ -62,7 +62,7 @@ impl RunOrigin {
             date: source.has_date().then_some(base.start_date),
             exploration_isolation: harness
                 .isolation
-                .map(|isolation| isolation.of_run(false, Clock::Sim)),
+                .map(|isolation| isolation.for_run(false, Clock::Sim)),
         }
     }
 

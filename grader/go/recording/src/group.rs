@@ -150,7 +150,7 @@ impl Group {
         budget: &MemoryBudget,
     ) -> Self {
         let mut checkers = Checkers::new(servers, true, true);
-        checkers.have_no_contract();
+        checkers.allow_custom_messages();
         Self {
             name,
             dialect: Rc::clone(dialect),

@@ -126,7 +126,7 @@ impl<'a> GoCommand<'a> {
         let cache = self.build_cache.map_or_else(|| self.builder.shared_cache(), Path::to_owned);
         std::fs::create_dir_all(&cache).map_err(|error| self.builder.build_folder_error(&error))?;
         let root = &self.builder.toolchain.root;
-        let mut rules = Rules::of_system();
+        let mut rules = Rules::for_system_programs();
         rules.read.extend(
             self.readable_folders.iter().copied().chain(self.module_cache).map(Path::to_owned),
         );

@@ -202,7 +202,7 @@ fn build_targets(
             let plugin = |target| build_one(&["build", "-buildmode=plugin"], target);
             let cores = thread::available_parallelism().map_or(1, NonZero::get);
             for batch in [&targets[..1]].into_iter().chain(targets[1..].chunks(cores)) {
-                let outcomes = machine::at_once(batch, plugin)?;
+                let outcomes = machine::map_on_threads(batch, plugin)?;
                 let is_success =
                     |result: &Result<GoOutcome>| result.as_ref().is_ok_and(|outcome| outcome.is_ok);
                 if let Some(failure) = outcomes.into_iter().find(|result| !is_success(result)) {

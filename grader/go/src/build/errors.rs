@@ -117,7 +117,7 @@ pub(super) fn parse(lines: &[String]) -> Diagnosis {
         .iter()
         .filter(|line| !NON_ERROR_PREFIXES.iter().any(|prefix| line.starts_with(prefix)))
     {
-        diagnosis.hear(match location_pattern.captures(line) {
+        diagnosis.record_diagnostic(match location_pattern.captures(line) {
             Some(captures) => Diagnostic::error(&captures[3], line)
                 .at(&captures[1], captures[2].parse().unwrap_or(1)),
             None => Diagnostic::error(line, line),

@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use confine::Placed;
+use confine::PlacedProgram;
 use protocol::limits::DEFAULT_TIME_LIMIT_S;
 use protocol::{Catalogue, Failure, Locks};
 use runner::{Judge, Program};
@@ -70,7 +70,7 @@ impl GoBuilder<'_> {
         flags: &[String],
         obstacle: Option<String>,
         (stage, judge): (&Path, &Path),
-    ) -> Result<(Program, Vec<Placed>)> {
+    ) -> Result<(Program, Vec<PlacedProgram>)> {
         let sandbox = &self.base.sandbox;
         let mut placed_files = BTreeMap::new();
         let mut place_file = |file: PathBuf| -> Result<PathBuf> {
@@ -99,9 +99,9 @@ impl GoBuilder<'_> {
         let data = if data.is_empty() { None } else { Some(place_file(zip)?) };
         let path = place_file(judge.join(PROGRAM))?;
         let program = Program {
-            judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
+            judge: Some(Judge { path, locks: Locks::default(), anew: false, confines_itself: false }),
             sources: data.iter().cloned().collect(),
-            starts: lab.starts_programs.then(|| links.values().cloned().collect()),
+            program_folders: lab.starts_programs.then(|| links.values().cloned().collect()),
             ..Program::confined(place_file(output_path(stage, lab, &lab.package))?, sandbox)
         };
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
@@ -167,11 +167,11 @@ impl GoBuilder<'_> {
         &self,
         failure: &Failure,
         judge: &Path,
-    ) -> Result<(Program, Placed)> {
+    ) -> Result<(Program, PlacedProgram)> {
         let judge_file = place(&judge.join(PROGRAM), &self.base.sandbox)?;
         let path = judge_file.path().to_owned();
         let mut program = Program::confined(&path, &self.base.sandbox);
-        program.judge = Some(Judge { path, locks: Locks::default(), anew: false, obeys: false });
+        program.judge = Some(Judge { path, locks: Locks::default(), anew: false, confines_itself: false });
         program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
         Ok((program, judge_file))
     }

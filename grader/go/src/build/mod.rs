@@ -444,7 +444,7 @@ fn unreadable_error(folder: &Path, error: &anyhow::Error) -> Stop {
 
 /// Returns the error for a submission in `folder` that does not compile.
 fn build_error(folder: &Path, compile_error: CompileError) -> Stop {
-    let (reason, details) = compile_error.told();
+    let (reason, details) = compile_error.summary_and_errors();
     let mistakes = match compile_error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),

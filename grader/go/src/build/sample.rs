@@ -110,6 +110,6 @@ impl GoBuilder<'_> {
                 }
             })
         };
-        machine::at_once(0..jobs, job)?.into_iter().collect()
+        machine::map_on_threads(0..jobs, job)?.into_iter().collect()
     }
 }

@@ -139,7 +139,7 @@ impl Launcher {
         config: ProcessConfig,
         on_test_action: impl Fn(Action) -> Result + Send + 'static,
     ) -> Arc<Bridge> {
-        let start_result = host::stand_still(|| ServerProcess::start(&self.command, &self.lives));
+        let start_result = host::run_frozen(|| ServerProcess::start(&self.command, &self.lives));
         let program = start_result.unwrap_or_else(|error| {
             let program = self.command.program.display();
             world::end(Failure::new(
@@ -229,7 +229,7 @@ impl Bridge {
     /// Kills the process, and wakes all callers that are waiting for a reply from it.
     pub(super) fn kill(&self) {
         let Some(state) = self.state.lock().take() else { return };
-        host::stand_still(|| drop(state.program));
+        host::run_frozen(|| drop(state.program));
         self.timers_changed.notify_all();
     }
 
@@ -258,7 +258,7 @@ impl Bridge {
         state.is_reseeded |= needs_reseed;
         let reseed = needs_reseed.then(|| labrt::rand::rng().random());
         let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, reseed, kind };
-        let response = host::stand_still(|| state.program.send_event(&event));
+        let response = host::run_frozen(|| state.program.send_event(&event));
         if let Err(ResponseError::Unresponsive(failure_mode)) = response {
             self.fail_with_crash(&mut state.program, failure_mode);
         }
@@ -472,7 +472,7 @@ impl Bridge {
     fn fail_with_crash(&self, program: &mut ServerProcess, failure_mode: FailureMode) -> ! {
         let text = program.take_output();
         let printed: Vec<&str> = text.lines().collect();
-        let (failure, traceback_start) = host::stand_still(|| {
+        let (failure, traceback_start) = host::run_frozen(|| {
             let crash = Crash {
                 name: &self.config.name,
                 failure_mode,

@@ -75,7 +75,7 @@ impl<E: std::error::Error> From<E> for ResponseError {
 
 /// A running server process. Dropping this value terminates the process.
 pub(super) struct ServerProcess {
-    process: spawner::Life,
+    process: spawner::NodeId,
     spawner: Arc<Spawner>,
     stdin: File,
     stdout: BufReader<File>,
@@ -358,8 +358,8 @@ impl ServerProcess {
             self.lives.record_failure(Cause::Limit);
             return ResponseError::Unresponsive(FailureMode::TimedOut(RESPONSE_TIMEOUT));
         }
-        let (cause, response_error) = match self.spawner.how(self.process) {
-            Ok(order::NEVER_BEGAN) => (
+        let (cause, response_error) = match self.spawner.wait_status(self.process) {
+            Ok(order::NOT_STARTED) => (
                 Cause::Refused,
                 ResponseError::Other(
                     "the program could not start, because the run cannot create any more processes"
@@ -392,7 +392,7 @@ fn poll_pipes(pipes: &mut [PollFd<'_>]) -> rustix::io::Result<usize> {
 fn record_output(text: &[u8], output: &mut OutputBuffer, log: Option<&Printed>) {
     output.push(text);
     if let Some(log) = log {
-        log.tell(text);
+        log.write_to_log(text);
     }
 }
 

@@ -34,7 +34,7 @@ const BREAKPOINT_NOTICE: &str =
 /// Returns an error if the path of the current executable is unknown, or if the process cannot be
 /// started.
 pub(super) fn start_spawner(command: &NodeCommand) -> io::Result<Spawner> {
-    Spawner::of(
+    Spawner::from_command(
         Command::new(env::current_exe()?)
             .env(ROLE_MARKER, ROLE)
             .env(SEAL, &command.seal)

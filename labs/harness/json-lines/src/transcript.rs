@@ -88,7 +88,7 @@ impl Lives {
         self.lock().cause.get_or_insert(cause);
     }
 
-    /// Returns the cause of the first failure of a server process. After [`retell`](Self::retell),
+    /// Returns the cause of the first failure of a server process. After [`check_by_replay`](Self::check_by_replay),
     /// the result refers to the processes that the replay started.
     pub fn cause(&self) -> Option<Cause> {
         self.lock().cause
@@ -188,7 +188,7 @@ impl Lives {
     /// `is_required` specifies whether the run's verdict depends on this check. If it is true, a
     /// transcript that was too large to record completely is also a failure. If it is false, the
     /// check gives up after a timeout.
-    pub fn retell(&self, command: &NodeCommand, is_required: bool) -> Option<Failure> {
+    pub fn check_by_replay(&self, command: &NodeCommand, is_required: bool) -> Option<Failure> {
         self.stop();
         let Transcript { incarnations, total_bytes, .. } = std::mem::take(&mut *self.lock());
         if is_required && total_bytes > MAX_TRANSCRIPT_BYTES {

@@ -82,10 +82,10 @@ pub(super) fn lifetime_us(seed: u64) -> io::Result<f64> {
     let outcome = world::run(world::Config::sim(seed), move || {
         let network = Network::new();
         drop(start_server(&submission, &network, 0));
-        let start_time = host::stand_still(Instant::now);
+        let start_time = host::run_frozen(Instant::now);
         (1..=INCARNATIONS)
             .for_each(|index| drop(start_server(&submission, &network, index as usize)));
-        host::stand_still(|| start_time.elapsed())
+        host::run_frozen(|| start_time.elapsed())
     });
     let elapsed = outcome.returned().map_err(|verdict| io::Error::other(verdict.to_string()))?;
     Ok(elapsed.as_secs_f64() * 1e6 / f64::from(INCARNATIONS))

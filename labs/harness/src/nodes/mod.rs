@@ -137,7 +137,7 @@ impl Nodes {
     pub(crate) fn stop(&self) {
         self.common.spawner.stop();
         for node in self.running_nodes() {
-            node.printed.pass_on();
+            node.printed.forward_to_log();
         }
     }
 

@@ -87,7 +87,7 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
         return Ok(true);
     }
     selection.note_unused_filters(&trials);
-    if let Err(reason) = runner::addresses::fix() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
         eprintln!(
             "note: {reason}. A replay may differ from the original run if your code depends on the \
              iteration order of a hash map"
@@ -256,7 +256,7 @@ impl Session<'_> {
 /// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
 fn settings_for_run(settings: Settings, number: u64) -> Settings {
     let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
-    Settings { isolation: settings.isolation.of_run(is_first, settings.clock), ..settings }
+    Settings { isolation: settings.isolation.for_run(is_first, settings.clock), ..settings }
 }
 
 /// Returns whether the test of a failed run may be reported as ignored, because the machine's load

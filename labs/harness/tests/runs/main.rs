@@ -34,7 +34,7 @@ fn main() -> ExitCode {
     if is_set(AS_HARNESS) || is_set(protocol::RUN_MARKER) {
         return harness::main_for_toolkit_tests(fixtures::LABS, fixtures::submission);
     }
-    if let Err(reason) = runner::addresses::fix() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
         eprintln!("note: {reason}");
     }
     // Start the `nodes` tests first, because some of them wait for several seconds.

@@ -97,7 +97,7 @@ pub(crate) fn fills_stacks(_: &Context) -> Result<(), Failure> {
 
 fn judge_program(fork_servers: ForkServers, obeys: bool) -> Program {
     let path = std::env::current_exe().unwrap();
-    let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, obeys };
+    let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, confines_itself: obeys };
     Program { judge: Some(judge), fork_servers, ..Program::new(path) }
 }
 

@@ -61,7 +61,7 @@ pub struct KnownState {
 impl Checkers {
     /// Counts one handled message, and returns the known state of `server` if an inspection of its
     /// internal state is due. Otherwise returns `None`.
-    pub fn look_is_due(&mut self, server: ServerId) -> Option<KnownState> {
+    pub fn state_if_inspection_is_due(&mut self, server: ServerId) -> Option<KnownState> {
         let state = &mut self.servers[server];
         let inspection = state.inspection.as_mut()?;
         inspection.handled_messages += 1;

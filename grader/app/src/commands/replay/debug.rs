@@ -232,7 +232,7 @@ fn debuggable_program(program: &Program, rebuilt: &Harness, folder: &Path) -> Pr
     program.fork_servers = runner::fork_server::ForkServers::default();
     program.env.push((MARKER.into(), folder.into()));
     program.path.clone_from(&rebuilt.program.path);
-    program.joined.clone_from(&rebuilt.program.joined);
+    program.linked_judge.clone_from(&rebuilt.program.linked_judge);
     program.command.clone_from(&rebuilt.program.command);
     if let Some(judge) = &mut program.judge {
         // Fork the server processes instead of executing each one separately. The submission's code

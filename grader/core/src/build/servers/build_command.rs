@@ -108,7 +108,7 @@ impl BuildCommand<'_> {
 
     fn rules(&self) -> Rules {
         let Self { command, reads, path, cache, temp, .. } = *self;
-        let mut rules = Rules::of_system();
+        let mut rules = Rules::for_system_programs();
         rules.execute.extend(reads.iter().cloned());
         rules.write.extend([&*command.folder, cache, temp].map(Path::to_owned));
         rules.processes = true;
@@ -122,8 +122,8 @@ impl BuildCommand<'_> {
 /// Makes the job's user the owner of `folder` and of everything in it. Must be called before any
 /// code of the submission has run in that folder.
 fn give_recursively(job: &Job, folder: &Path) -> io::Result<()> {
-    job.give(folder)?;
-    Walk::new(folder, Links::Refused).try_for_each(|entry| job.give(&entry?.path))
+    job.transfer_ownership(folder)?;
+    Walk::new(folder, Links::Refused).try_for_each(|entry| job.transfer_ownership(&entry?.path))
 }
 
 /// Returns the environment variables for a build command. They disable downloads, select UTF-8 for

@@ -18,7 +18,7 @@ use labrt::time::Duration;
 use labrt::waits::Thread;
 use labrt::world;
 use protocol::Failure;
-use protocol::node::frame::{Broken, Receiver, Sender};
+use protocol::node::frame::{FrameError, Receiver, Sender};
 use protocol::node::{Event, Output, Report, Turn};
 use rand::RngExt;
 
@@ -60,7 +60,7 @@ pub(super) struct LockstepChannel {
     /// Number of `Turn` messages that have been sent to the node.
     turn_count: u64,
     /// Whether the node process was found to be stuck. See
-    /// [`StartedLife`](::node::spawner::StartedLife).
+    /// [`StartedNode`](::node::spawner::StartedNode).
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -70,12 +70,12 @@ impl LockstepChannel {
     }
 
     /// Sends `turn` to the node and waits for the node's report.
-    fn exchange(&mut self, turn: Turn) -> Result<Report, Broken> {
+    fn exchange(&mut self, turn: Turn) -> Result<Report, FrameError> {
         // Do not send another `Turn` to a stuck node. The node has already been asked to report
         // where it is stuck. The timing of that request depended on the real clock, and the node
         // must not be able to use this information.
         if self.is_stuck.load(Ordering::Relaxed) {
-            return Err(Broken::Unanswered);
+            return Err(FrameError::Unanswered);
         }
         let mut secret = self.secret_hasher.clone();
         secret.write_u64(self.turn_count);
@@ -85,7 +85,7 @@ impl LockstepChannel {
         // Reject a report that the node wrote before it received the `Turn`. If a node could report
         // in advance, it could count the waiting messages, and so learn how long other nodes had
         // worked.
-        if report.ticket == ticket { Ok(report) } else { Err(Broken::Unasked) }
+        if report.ticket == ticket { Ok(report) } else { Err(FrameError::Unasked) }
     }
 }
 
@@ -153,7 +153,7 @@ impl Node {
             let probe = labrt::diagnosis::local_probe();
             let stall_mode = labrt::stall::mode();
             let turn = Turn { now, until, quiet, ticket: 0, events, probe, stall_mode };
-            let report = host::stand_still(|| self.exchange(turn));
+            let report = host::run_frozen(|| self.exchange(turn));
             let Report { now: reported_now, wakes: requested_wake, waited, events, .. } =
                 report.unwrap_or_else(|error| self.fail_run(&error));
             // The node could report a false time, so limit the elapsed time to the granted time
@@ -203,8 +203,8 @@ impl Node {
         }
     }
 
-    fn exchange(&self, turn: Turn) -> Result<Report, Broken> {
-        let Connection::Lockstep(turns) = &self.connection else { return Err(Broken::Closed) };
+    fn exchange(&self, turn: Turn) -> Result<Report, FrameError> {
+        let Connection::Lockstep(turns) = &self.connection else { return Err(FrameError::Closed) };
         turns.lock().unwrap_or_else(PoisonError::into_inner).exchange(turn)
     }
 

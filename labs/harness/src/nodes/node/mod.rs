@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ::node::answer;
 use ::node::output_reader::Printed;
-use ::node::spawner::{Life, Spawner, StartedLife};
+use ::node::spawner::{NodeId, Spawner, StartedNode};
 use labapi::Process;
 use labapi::host::Launch;
 use labkit::bookkeeping::Lock;
@@ -20,7 +20,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::Duration;
 use labrt::world::{self, Busy};
-use protocol::node::{Answer, Call, CallError, Event, MAKING, Start, Value};
+use protocol::node::{Answer, Call, CallError, Event, CONSTRUCTOR_CALL, Start, Value};
 use protocol::{Cause, Clock, Failure, FailureKind};
 
 use self::connection::{Connection, LockstepChannel};
@@ -49,7 +49,7 @@ struct Capabilities {
 pub(super) struct Node {
     common: Arc<SharedState>,
     name: Arc<str>,
-    life: Life,
+    life: NodeId,
     /// Notified when a new event is queued for the node, or when the node is stopped.
     notify: Notify,
     /// Set to `true` when the node has created its object, or to `false` if the submission does not
@@ -89,8 +89,8 @@ impl Node {
     /// cannot be started.
     pub(super) fn spawn(common: &Arc<SharedState>, start: Start, launch: Launch) -> Arc<Self> {
         let name = Arc::clone(&launch.name);
-        let started = host::stand_still(|| common.spawner.begin());
-        let StartedLife { life, pipes, printed, is_stuck } = started.unwrap_or_else(|error| {
+        let started = host::run_frozen(|| common.spawner.begin());
+        let StartedNode { life, pipes, printed, is_stuck } = started.unwrap_or_else(|error| {
             fail_internally(format!("cannot start the process for {name}: {error}"))
         });
         let (connection, reports) = match start.clock {
@@ -110,7 +110,7 @@ impl Node {
         // Register the current thread as a pending call, because it waits until the node has
         // created its object.
         let creation_call = PendingCall { answer: Slot::new(), thread: thread::ordinal() };
-        let calls = BTreeMap::from([(MAKING, creation_call)]);
+        let calls = BTreeMap::from([(CONSTRUCTOR_CALL, creation_call)]);
         let events = vec![Event::Start(Box::new(start))];
         let node = Arc::new(Self {
             common: Arc::clone(common),
@@ -155,7 +155,7 @@ impl Node {
         if !is_posted {
             return Err(RpcError::Failed);
         }
-        answer::decoded(answer.wait())
+        answer::from_protocol(answer.wait())
     }
 
     /// Queues the event that `make_event` builds from a new ID. Returns `false` if the node has

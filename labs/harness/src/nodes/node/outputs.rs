@@ -13,8 +13,8 @@ use labrt::time::Duration;
 use labrt::trace;
 use labrt::world::{self, Busy};
 use labrt::{exit_by, exit_now, host, machine};
-use protocol::node::frame::Broken;
-use protocol::node::{Event, MAKING, Output};
+use protocol::node::frame::FrameError;
+use protocol::node::{Event, CONSTRUCTOR_CALL, Output};
 use protocol::probe::ThreadStep;
 use protocol::trace::TraceEvent;
 use protocol::{Cause, Failure, FailureKind};
@@ -38,7 +38,7 @@ impl Node {
     pub(super) fn handle_output(self: &Arc<Self>, output: Output, launch: &Launch) {
         match output {
             Output::Ready { methods, features } => {
-                self.inbox().calls.remove(&MAKING);
+                self.inbox().calls.remove(&CONSTRUCTOR_CALL);
                 let _ = self.capabilities.set(Capabilities { methods, features });
                 self.has_object.set(true);
             }
@@ -131,7 +131,7 @@ impl Node {
         let thread = caller.into_iter().fold(thread, Builder::works_for);
         thread.spawn(move || {
             let sent_at = machine::elapsed();
-            let result = answer::encoded(peer.exchange(&method, body));
+            let result = answer::to_protocol(peer.exchange(&method, body));
             let now = machine::elapsed();
             if result.is_err() && now >= sent_at + LONG_TIMEOUT {
                 node.post_by(now + TIMEOUT_SLACK, Event::Reply { id, result });
@@ -142,15 +142,15 @@ impl Node {
     }
 
     /// Ends the run because the node's process exited without a verdict or violated the protocol.
-    pub(super) fn fail_run(&self, reason: &Broken) -> ! {
-        if matches!(reason, Broken::Closed) {
-            let exit_status = host::stand_still(|| {
-                let exit_status = self.common.spawner.how(self.life);
-                self.printed.pass_on();
+    pub(super) fn fail_run(&self, reason: &FrameError) -> ! {
+        if matches!(reason, FrameError::Closed) {
+            let exit_status = host::run_frozen(|| {
+                let exit_status = self.common.spawner.wait_status(self.life);
+                self.printed.forward_to_log();
                 exit_status
             });
             match exit_status {
-                Ok(order::NEVER_BEGAN) => {
+                Ok(order::NOT_STARTED) => {
                     let _ = self.common.loss_cause.set(Cause::Refused);
                     let message = format!(
                         "cannot create a process for {}. The run or the machine may have reached \
@@ -159,7 +159,7 @@ impl Node {
                     );
                     world::end(Failure::new(FailureKind::Crash, message))
                 }
-                Ok(status) => host::stand_still(|| exit_like_node(status)),
+                Ok(status) => host::run_frozen(|| exit_like_node(status)),
                 Err(error) => {
                     let _ = self.common.loss_cause.set(Cause::Killed);
                     self.fail_protocol(&error.to_string())
@@ -169,7 +169,7 @@ impl Node {
         match reason {
             // The judge itself creates this error if a node prints too much, so show its message
             // unchanged.
-            Broken::Pipe(error) if error.kind() == ErrorKind::QuotaExceeded => {
+            FrameError::Pipe(error) if error.kind() == ErrorKind::QuotaExceeded => {
                 self.fail_protocol(&error.to_string())
             }
             _ => self.fail_protocol(&reason.to_string()),

@@ -103,7 +103,7 @@ proptest! {
             if let Err(violation) = verdict {
                 prop_assert!(!cluster.0.failure(&violation).message.is_empty());
             }
-            prop_assert!(cluster.0.stood_in(from, 0..=Term::MAX) <= Some(20));
+            prop_assert!(cluster.0.count_candidacies(from, 0..=Term::MAX) <= Some(20));
         }
     }
 
