@@ -4,7 +4,7 @@ use std::fmt;
 use std::panic::Location;
 use std::sync::Arc;
 
-use labrt::waits::Call;
+use labrt::waits::BlockingCall;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::carrier::Carrier;
@@ -137,7 +137,7 @@ impl ClientEnd {
         let request = describe::encode(args, method, self.description_filter)
             .map_err(|error| RpcError::not_encodable::<A>(method, MessageKind::Arguments, error))?;
         let location = Some(Location::caller());
-        let reply = Call { awaits: "the reply to an RPC", at: location }
+        let reply = BlockingCall { awaits: "the reply to an RPC", at: location }
             .during(|| self.exchange(method, request));
         let decode = |reply: Vec<u8>| {
             codec::decode(&reply)

@@ -14,7 +14,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder, JoinHandle};
 use labrt::time::Duration;
 use labrt::waits::Thread;
-use protocol::node::{Call, Value};
+use protocol::node::{NodeCall, Value};
 use protocol::{Failure, FailureKind};
 
 use crate::{Contract, Env, Events, Object, Persister, Process, decode, encode, encoding, logged};
@@ -134,32 +134,32 @@ impl Host {
     /// `on_done`. The call either finishes immediately or runs on a new thread.
     pub fn take<T: Send + 'static>(
         &self,
-        call: Call,
+        call: NodeCall,
         caller: u32,
         on_done: impl FnOnce(Value) -> T + Send + 'static,
     ) -> CallStatus<T> {
         let value = match call {
-            Call::Object(call) => match self.object.prepare(&call) {
+            NodeCall::Object(call) => match self.object.prepare(&call) {
                 (None, work) => Value::Answer(work().into()),
                 (Some(name), work) => {
                     let work = move || on_done(Value::Answer(work().into()));
                     return CallStatus::Running(self.thread(&name).works_for(caller).spawn(work));
                 }
             },
-            Call::Threads => Value::Threads(without_our_places(self.group.threads())),
-            Call::PauseAt(point) => {
+            NodeCall::Threads => Value::Threads(without_our_places(self.group.threads())),
+            NodeCall::PauseAt(point) => {
                 self.group.pause_at(point);
                 Value::Done
             }
-            Call::PausedAt => Value::Place(self.group.paused().map(Location::to_string)),
-            Call::Resume => {
+            NodeCall::PausedAt => Value::Place(self.group.paused().map(Location::to_string)),
+            NodeCall::Resume => {
                 self.group.resume();
                 Value::Done
             }
-            Call::LoggedLines => Value::Count(logged::line_count()),
+            NodeCall::LoggedLines => Value::Count(logged::line_count()),
             // There is nothing to do here, because consecutive saves are merged only if the object
             // runs in a separate process.
-            Call::SeparateSaves(_) => Value::Done,
+            NodeCall::SeparateSaves(_) => Value::Done,
         };
         CallStatus::Done(on_done(value))
     }
@@ -175,7 +175,7 @@ pub enum CallStatus<T> {
 
 /// Lets a test call an object that runs in the test's own process.
 impl Process for Host {
-    fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Value> {
+    fn call(&self, call: NodeCall, timeout: Option<Duration>) -> Option<Value> {
         // Return the value through the join handle instead of a `Slot`, because setting a slot
         // would add a scheduling point to the object's thread.
         let running = match self.take(call, thread::ordinal(), |value| value) {
@@ -190,7 +190,7 @@ impl Process for Host {
         value.wait_timeout(timeout).flatten()
     }
 
-    fn tell(&self, call: Call) {
+    fn tell(&self, call: NodeCall) {
         self.take(call, thread::ordinal(), drop);
     }
 

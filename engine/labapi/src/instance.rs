@@ -7,7 +7,7 @@ use std::sync::Arc;
 use labrpc::Service;
 use labrt::time::Duration;
 use labrt::waits::Thread;
-use protocol::node::{Call, Value};
+use protocol::node::{NodeCall, Value};
 
 use crate::call_log::{LoggedCall, log_action};
 use crate::{Contract, decode, encoding};
@@ -17,10 +17,10 @@ use crate::{Contract, decode, encoding};
 pub trait Process: Send + Sync {
     /// Performs `call` and waits for the result. Returns `None` if `timeout` expires first. A node
     /// that has exited never responds.
-    fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Value>;
+    fn call(&self, call: NodeCall, timeout: Option<Duration>) -> Option<Value>;
 
     /// Starts `call` without waiting for its result.
-    fn tell(&self, call: Call);
+    fn tell(&self, call: NodeCall);
 
     /// Returns the RPC services that the object's peers can call. See
     /// [`Object::services`](crate::Object::services).
@@ -131,13 +131,13 @@ impl<C: Contract> Instance<C> {
         if let Some(text) = self.call_text(call) {
             log_action(format_args!("calls {text} without waiting for the result"));
         }
-        self.process.tell(Call::Object(encoding::encode_test_value(call).into()));
+        self.process.tell(NodeCall::Object(encoding::encode_test_value(call).into()));
     }
 
     fn call_and_decode(&self, call: &C::Call, timeout: Option<Duration>) -> Option<C::Answer> {
         let logged =
             self.call_text(call).and_then(|text| LoggedCall::begin(format_args!("{text}")));
-        let request = Call::Object(encoding::encode_test_value(call).into());
+        let request = NodeCall::Object(encoding::encode_test_value(call).into());
         let Some(value) = self.process.call(request, timeout) else {
             if let Some(text) = self.call_text(call) {
                 log_action(format_args!("stops waiting for {text}"));
@@ -181,7 +181,9 @@ impl<C: Contract> Instance<C> {
     /// Each thread has a `name`, a `wait` field that is `None` while the thread is runnable, and an
     /// `at` field with the source location at which the thread is blocked.
     pub fn threads(&self) -> Option<Vec<Thread>> {
-        let Value::Threads(threads) = self.process.call(Call::Threads, None)? else { return None };
+        let Value::Threads(threads) = self.process.call(NodeCall::Threads, None)? else {
+            return None;
+        };
         Some(threads)
     }
 
@@ -191,13 +193,15 @@ impl<C: Contract> Instance<C> {
     ///
     /// This method does nothing on the real clock.
     pub fn pause_at(&self, point: u64) {
-        self.process.tell(Call::PauseAt(point));
+        self.process.tell(NodeCall::PauseAt(point));
     }
 
     /// Returns the source location at which [`pause_at`](Self::pause_at) has paused a thread, or
     /// `None` if no thread is paused.
     pub fn paused_at(&self) -> Option<String> {
-        let Value::Place(location) = self.process.call(Call::PausedAt, None)? else { return None };
+        let Value::Place(location) = self.process.call(NodeCall::PausedAt, None)? else {
+            return None;
+        };
         location
     }
 
@@ -206,13 +210,15 @@ impl<C: Contract> Instance<C> {
         if let Some(name) = &self.logged_name {
             log_action(format_args!("resumes the paused thread of {name}"));
         }
-        self.process.call(Call::Resume, None);
+        self.process.call(NodeCall::Resume, None);
     }
 
     /// Returns the number of lines that the object's process has logged with `tracing`. Returns
     /// `None` if lines are not being counted, as in a unit test.
     pub fn logged_lines(&self) -> Option<u64> {
-        let Value::Count(lines) = self.process.call(Call::LoggedLines, None)? else { return None };
+        let Value::Count(lines) = self.process.call(NodeCall::LoggedLines, None)? else {
+            return None;
+        };
         lines
     }
 
@@ -220,7 +226,7 @@ impl<C: Contract> Instance<C> {
     /// crash can happen between two saves. By default, an object in a separate process merges saves
     /// that directly follow each other. On the real clock, saves are never merged.
     pub fn separate_saves(&self, count: u32) {
-        self.process.tell(Call::SeparateSaves(count));
+        self.process.tell(NodeCall::SeparateSaves(count));
     }
 }
 

@@ -42,14 +42,14 @@ const IDLE_WAITS: [WaitFor; 4] =
 /// A high-level call, such as an RPC. Diagnostics show this call instead of the low-level wait
 /// inside it.
 #[derive(Clone, Copy, Debug)]
-pub struct Call {
+pub struct BlockingCall {
     /// A description of what the caller waits for, such as `the reply to an RPC`.
     pub awaits: &'static str,
     /// The source location of the call, if it is known.
     pub at: Option<&'static Location<'static>>,
 }
 
-impl Call {
+impl BlockingCall {
     /// Runs `work`. If the thread blocks during `work`, diagnostics report that it is waiting for
     /// this call.
     pub fn during<T>(self, work: impl FnOnce() -> T) -> T {
@@ -68,11 +68,11 @@ impl Call {
 /// ```
 /// use labrt::thread::{Builder, sleep};
 /// use labrt::time::Duration;
-/// use labrt::waits::{Call, here, told};
+/// use labrt::waits::{BlockingCall, here, told};
 /// use labrt::world::{Config, elapsed, run};
 ///
 /// let lines = run(Config::sim(1), || {
-///     let call = Call { awaits: "the reply to an RPC", at: None };
+///     let call = BlockingCall { awaits: "the reply to an RPC", at: None };
 ///     Builder::new().name("client").spawn(move || call.during(|| sleep(Duration::from_hours(1))));
 ///     sleep(Duration::from_secs(3));
 ///     told(&[here()], elapsed())

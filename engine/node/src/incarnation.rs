@@ -9,7 +9,7 @@ use labapi::{Persister, Process};
 use labrpc::ClientEnd;
 use labrt::guest::{self, Pause};
 use labrt::world::{self, Busy, Clock, Config, End, Outcome};
-use protocol::node::{Call, Event, CONSTRUCTOR_CALL, Object, Output, Start, Turn, VERSION};
+use protocol::node::{CONSTRUCTOR_CALL, Event, NodeCall, Object, Output, Start, Turn, VERSION};
 use protocol::trace::log::Level;
 
 use crate::link::{JudgeLink, Pipes};
@@ -166,7 +166,7 @@ fn serve(mailbox: &Arc<Mailbox>, host: &Host) -> ! {
         let (event, mailbox) = (mailbox.next_event(), Arc::clone(mailbox));
         match event {
             Event::Call { id, call } => {
-                if let Call::SeparateSaves(count) = call {
+                if let NodeCall::SeparateSaves(count) = call {
                     mailbox.separate_saves(count);
                 }
                 host.take(call, id, move |value| mailbox.send(Output::Returned { id, value }));

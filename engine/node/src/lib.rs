@@ -12,7 +12,7 @@
 //! | [`template`] | the template process, which forks a node for each incarnation |
 //! | [`spawner`] | the judge's handle to the template process |
 //! | [`output_reader`] | reads a node's reports and printed output in order |
-//! | `incarnation` | runs one incarnation of a server, in [`live`] |
+//! | `incarnation` | runs one incarnation of a server, in [`run_incarnation`] |
 //! | [`answer`] | converts RPC results between `labrpc` and the node protocol |
 //! | `prints` | copies printed lines into the trace |
 //! | `mailbox` | queues events from the judge and outputs for the judge |

@@ -8,7 +8,7 @@ use labrt::guest::{self, Host, Pause};
 use labrt::waits::{self, Thread};
 use labrt::world::Busy;
 use labrt::{diagnosis, stall};
-use protocol::node::frame::{FrameError, Channel};
+use protocol::node::frame::{Channel, FrameError};
 use protocol::node::{Event, Output, Report, Turn};
 
 use crate::mailbox::Mailbox;

@@ -10,7 +10,7 @@ use labrpc::Carrier;
 use labrt::guest;
 use labrt::sync::Slot;
 use protocol::node::frame::{FrameError, Sender};
-use protocol::node::{Answer, Event, CONSTRUCTOR_CALL, Output, Report};
+use protocol::node::{Answer, CONSTRUCTOR_CALL, Event, Output, Report};
 use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 

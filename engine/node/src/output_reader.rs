@@ -123,8 +123,8 @@ impl Printed {
         self.drain(|text| self.write_to_log(text))
     }
 
-    /// Reads the node's pending output like [`pass_on`](Self::pass_on), but passes each chunk to
-    /// `on_chunk` instead of the log.
+    /// Reads the node's pending output like [`forward_to_log`](Self::forward_to_log), but passes
+    /// each chunk to `on_chunk` instead of the log.
     pub fn drain(&self, mut on_chunk: impl FnMut(&[u8])) -> (usize, bool) {
         let (mut buffer, mut total_read) = ([0; 2 << 10], 0);
         while total_read <= MAX_FORWARDED_BYTES {

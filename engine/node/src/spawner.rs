@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use confine::Seal;
 use labrt::host;
-use protocol::node::frame::{FrameError, Channel};
+use protocol::node::frame::{Channel, FrameError};
 use protocol::node::{Report, Turn};
 use protocol::{Clock, NodeProgram, ROLE_MARKER};
 use rustix::fs::{OFlags, fcntl_setfl};

@@ -34,7 +34,7 @@ pub use reuse::serve_in_own_memory;
 pub(crate) const EXIT_NOT_STARTED: i32 = 126;
 
 /// The commands that a judge sends to a template process. A command is one opcode byte, followed by
-/// a node ID as four little-endian bytes. `BEGIN` ignores the ID. Node IDs start at 0.
+/// a node ID as four little-endian bytes. `START` ignores the ID. Node IDs start at 0.
 pub mod order {
     /// The command that starts a node. It is sent with three file descriptors, for the node's
     /// input, its output and its printed text.

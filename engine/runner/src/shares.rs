@@ -121,7 +121,7 @@ pub struct Holder<'a> {
 
 /// A guard for reserved CPU shares, which releases the shares when it is dropped.
 #[derive(Debug)]
-pub struct Taken<'a> {
+pub struct ReservedShares<'a> {
     pool: &'a Shares,
     holder_id: u64,
     shares: usize,
@@ -172,13 +172,13 @@ impl Holder<'_> {
     }
 
     /// Waits until enough CPU shares are free for a run with `load`, and reserves them.
-    pub fn take_for(&self, load: Load) -> Taken<'_> {
+    pub fn take_for(&self, load: Load) -> ReservedShares<'_> {
         self.take(load.share(self.pool.count))
     }
 
     /// Reserves shares like [`take_for`](Self::take_for), but does not count the time as
     /// [used](Self::used). The holder must not have other shares at the same time.
-    pub fn take_untimed(&self, load: Load) -> Taken<'_> {
+    pub fn take_untimed(&self, load: Load) -> ReservedShares<'_> {
         let taken = self.take_for(load);
         self.pool.lock_state().holders.entry(self.id).or_default().held_since = None;
         taken
@@ -187,7 +187,7 @@ impl Holder<'_> {
     /// Waits until `shares` CPU shares are free and this holder is entitled to them, and then
     /// reserves them. Eligible requests are served in order of arrival, so that small requests
     /// cannot starve a large request.
-    pub fn take(&self, shares: usize) -> Taken<'_> {
+    pub fn take(&self, shares: usize) -> ReservedShares<'_> {
         let mut state = self.pool.lock_state();
         let request = ShareRequest { id: state.next_id(), holder_id: self.id, shares };
         state.waiting.push_back(request);
@@ -198,11 +198,11 @@ impl Holder<'_> {
         drop(state);
         // Wake the other waiting threads, because enough shares may remain for the next request.
         self.pool.changed.notify_all();
-        Taken { pool: self.pool, holder_id: self.id, shares }
+        ReservedShares { pool: self.pool, holder_id: self.id, shares }
     }
 
     /// Returns the total time during which this holder has had CPU shares. This excludes time spent
-    /// waiting for shares, time in which this process was suspended, and [refunded](Taken::refund)
+    /// waiting for shares, time in which this process was suspended, and [refunded](ReservedShares::refund)
     /// time.
     pub fn used(&self) -> Duration {
         let state = self.pool.lock_state();
@@ -272,7 +272,7 @@ impl PoolState {
     }
 }
 
-impl Taken<'_> {
+impl ReservedShares<'_> {
     /// Subtracts a fraction of `time` from the holder's [used](Holder::used) time. For example, if
     /// this guard has 2 of the holder's 8 shares, a quarter of `time` is subtracted.
     pub fn refund(&self, time: Duration) {
@@ -282,7 +282,7 @@ impl Taken<'_> {
     }
 }
 
-impl Drop for Taken<'_> {
+impl Drop for ReservedShares<'_> {
     fn drop(&mut self) {
         self.pool.lock_state().release(self.holder_id, self.shares);
         self.pool.changed.notify_all();

@@ -62,7 +62,7 @@ use crate::os::{self, Frames};
 use crate::time::to_nanos;
 use crate::trace::{self, Kind, Recorder};
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::waits::{self, Call};
+use crate::waits::{self, BlockingCall};
 use crate::world::{Config, EndReason};
 
 use coroutine::RESERVE_BYTES;
@@ -230,7 +230,7 @@ impl Sim {
 
     /// Sets the high-level call, such as an RPC, that the running thread is executing. Returns the
     /// previous call.
-    pub(crate) fn set_call(&self, call: Option<Call>) -> Option<Call> {
+    pub(crate) fn set_call(&self, call: Option<BlockingCall>) -> Option<BlockingCall> {
         let mut core = self.core.borrow_mut();
         if let Some(location) = call.and_then(|call| call.at) {
             core.watch_new_location(location);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::coroutine::Worker;
 use crate::group::Group;
 use crate::os::Frames;
-use crate::waits::{Call, LOCK_WAIT};
+use crate::waits::{BlockingCall, LOCK_WAIT};
 
 /// An index into the table of threads.
 pub(crate) type Slot = u32;
@@ -151,8 +151,8 @@ pub(crate) struct Task {
     /// Number of locks that the thread holds.
     pub(crate) held_lock_count: u32,
     /// The high-level call, such as an RPC, that the thread is executing. It is set by
-    /// `Call::during`.
-    pub(crate) call: Option<Call>,
+    /// `BlockingCall::during`.
+    pub(crate) call: Option<BlockingCall>,
     pub(crate) name: Option<Arc<str>>,
     pub(crate) server: Option<Arc<str>>,
     pub(crate) group: Option<Group>,

@@ -32,10 +32,10 @@ pub mod object;
 pub mod thread;
 pub mod turn;
 
-pub use object::{Call, Object, Value};
+pub use object::{NodeCall, Object, Value};
 pub use serde_bytes::ByteBuf;
 pub use thread::{Held, Thread, Wait};
-pub use turn::{Answer, CallError, Event, CONSTRUCTOR_CALL, Output, Report, Start, Turn};
+pub use turn::{Answer, CONSTRUCTOR_CALL, CallError, Event, Output, Report, Start, Turn};
 
 /// Version of the protocol between the judge and a node. Both must use the same version.
 pub const VERSION: u32 = 9;

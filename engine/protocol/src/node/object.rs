@@ -22,7 +22,7 @@ pub struct Object {
 
 /// A call from the judge to a node. Calls that arrive at the same time may run concurrently.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Call {
+pub enum NodeCall {
     /// An encoded call of the object's contract. The response is [`Value::Answer`].
     Object(ByteBuf),
     /// Requests the live threads that the object has started. The response is [`Value::Threads`].
@@ -45,7 +45,7 @@ pub enum Call {
     SeparateSaves(u32),
 }
 
-/// A node's response to a [`Call`].
+/// A node's response to a [`NodeCall`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Value {
     /// The call has completed and has no result.

@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use super::{Call, Object, Thread, Value};
+use super::{NodeCall, Object, Thread, Value};
 use crate::clue::Clue;
 use crate::probe::{Probe, ThreadStep};
 use crate::stall::{StallMode, StallReport};
@@ -68,7 +68,7 @@ pub enum Event {
         /// The ID that matches this call with its result.
         id: u32,
         /// The operation that the node should perform.
-        call: Call,
+        call: NodeCall,
     },
     /// An RPC request from a peer. The node responds with an [`Output::Answer`] that has the same
     /// ID.
@@ -156,7 +156,7 @@ pub enum Output {
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
         /// The ID of the `Event::Call` that the sending thread is executing, if any. That call
-        /// cannot return before the reply arrives. The ID is [`MAKING`] while the object is being
+        /// cannot return before the reply arrives. The ID is [`CONSTRUCTOR_CALL`] while the object is being
         /// constructed.
         within: Option<u32>,
     },

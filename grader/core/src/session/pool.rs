@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use grader_base::parallel;
 use protocol::{Clock, Failure, FailureKind, Request};
-use runner::shares::{Holder, Taken};
+use runner::shares::{Holder, ReservedShares};
 use runner::solo_run::SoloRuns;
 use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once, stall};
 
@@ -184,7 +184,7 @@ fn explain<W: RunSource>(
     work: &W,
     job: &W::Job,
     result: &mut RunResult,
-    shares: &Taken<'_>,
+    shares: &ReservedShares<'_>,
     cancel: &CancelToken,
 ) -> Duration {
     let Ok(nonce) = runner::secret::nonce() else { return Duration::ZERO };
@@ -206,7 +206,7 @@ fn explain<W: RunSource>(
 fn run_with_retries(
     retries: Option<&RetryState>,
     run: impl Fn() -> RunResult,
-    shares: &Taken<'_>,
+    shares: &ReservedShares<'_>,
 ) -> RunResult {
     let mut start = stall::now();
     let Some(retries) = retries else { return repeat::result_without_retry(run()) };

@@ -12,7 +12,7 @@ use labapi::json::Codec;
 use labapi::{Process, Submission};
 use labrt::time::Duration;
 use labrt::{thread, world};
-use protocol::node::{Call, Value as Returned};
+use protocol::node::{NodeCall, Value as Returned};
 use protocol::{Failure, FailureKind};
 use serde_json::json;
 
@@ -74,14 +74,14 @@ fn example_lines(kind: &str, codec: &Codec) -> serde_json::Result<Vec<String>> {
 struct StubObject(Option<Vec<u8>>);
 
 impl Process for StubObject {
-    fn call(&self, _: Call, _: Option<Duration>) -> Option<Returned> {
+    fn call(&self, _: NodeCall, _: Option<Duration>) -> Option<Returned> {
         // Let simulated time pass, so that a test that retries calls in a loop reaches its time
         // limit.
         thread::sleep(Duration::from_millis(10));
         Some(self.0.clone().map_or(Returned::Done, |answer| Returned::Answer(answer.into())))
     }
 
-    fn tell(&self, _: Call) {}
+    fn tell(&self, _: NodeCall) {}
 
     fn broke(&self, _: &str) -> ! {
         world::end(())

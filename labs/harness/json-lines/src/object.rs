@@ -11,7 +11,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::Duration;
 use labrt::world;
-use protocol::node::{Call, Value as Returned};
+use protocol::node::{NodeCall, Value as Returned};
 use protocol::{Failure, FailureKind};
 use serde_json::{Value, json};
 
@@ -130,18 +130,18 @@ impl ProcessObject {
 }
 
 impl Process for ProcessObject {
-    fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Returned> {
-        // Answer every call other than `Call::Object` with `Done`, because an external program
+    fn call(&self, call: NodeCall, timeout: Option<Duration>) -> Option<Returned> {
+        // Answer every call other than `NodeCall::Object` with `Done`, because an external program
         // cannot report on its threads.
-        let Call::Object(call) = call else { return Some(Returned::Done) };
+        let NodeCall::Object(call) = call else { return Some(Returned::Done) };
         let answer = self.start_call(&call);
         let answer =
             timeout.map_or_else(|| Some(answer.wait()), |timeout| answer.wait_timeout(timeout))?;
         Some(Returned::Answer(answer.into()))
     }
 
-    fn tell(&self, call: Call) {
-        let Call::Object(call) = call else { return };
+    fn tell(&self, call: NodeCall) {
+        let NodeCall::Object(call) = call else { return };
         if (self.codec.last_call)().is_some_and(|last| *last == *call) {
             self.end();
         } else {

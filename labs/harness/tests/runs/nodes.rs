@@ -14,7 +14,7 @@ use labkit::{Context, Failure, Lab, Suite, Test};
 use libtest_mimic::Trial;
 use nix::sys::signal::{SigSet, Signal};
 use node::Pipes;
-use protocol::node::{Call, Event, Output, Report, Turn, Value};
+use protocol::node::{Event, NodeCall, Output, Report, Turn, Value};
 use protocol::{Clock, FailureKind, Request};
 use raft_api::object as raft;
 use raft_suite::{Setup, on_cluster};
@@ -262,7 +262,7 @@ fn run_first_turn(misbehavior: &str, report: &mut Report, pipes: &mut Pipes) {
 /// Returns the node's reply to `event`, if any. By default, the node acts as a Raft server that
 /// never becomes leader, or as a bank that never replies.
 fn reply_to_event(misbehavior: &str, event: Event) -> Option<Output> {
-    let Event::Call { id, call: Call::Object(call) } = event else { return None };
+    let Event::Call { id, call: NodeCall::Object(call) } = event else { return None };
     let answer = |answer: raft::Answer| Value::Answer(encode(&answer).into());
     let value = match misbehavior {
         "answers-another-question" => Value::Done,

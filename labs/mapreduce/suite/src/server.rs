@@ -9,7 +9,7 @@ use labrt::sync::Mutex;
 use labrt::thread;
 use labrt::time::Duration;
 use mapreduce_api::process::wire::{Answer, Call, Function, Part};
-use protocol::node::frame::{Broken, Channel, Receiver, Sender};
+use protocol::node::frame::{Channel, FrameError, Receiver, Sender};
 
 use super::peer::PeerReader;
 use super::probe::{CallError, Probe};
@@ -71,7 +71,7 @@ impl Server {
         self.active_calls.fetch_add(1, Ordering::Relaxed);
         match receiver.receive() {
             Ok(call) => Some(call),
-            Err(Broken::Closed) => None,
+            Err(FrameError::Closed) => None,
             Err(error) => {
                 let violation = format!(
                     "the test program received data that is not a valid map or reduce call: {error}"

@@ -12,7 +12,7 @@ use protocol::trace::log::{Level, Target};
 use protocol::trace::{Line, TraceEvent};
 
 use super::activity::{Activity, TEST_ACTOR};
-use super::probe::{Call, Phase};
+use super::probe::{Phase, RecordedCall};
 
 /// The trace merges a worker's consecutive reduce calls into one `Span`. A call is not merged if it
 /// takes at least this long, or if it follows a pause of at least this length.
@@ -26,8 +26,8 @@ static NEXT_SPAN_ID: AtomicU64 = AtomicU64::new(1);
 
 /// One call, or several consecutive reduce calls of one worker.
 struct Span<'a> {
-    first: &'a Call,
-    last: &'a Call,
+    first: &'a RecordedCall,
+    last: &'a RecordedCall,
     call_count: usize,
     is_blamed: bool,
     /// The reduce task to which all keys of the span belong, or `None` if there is no such task.
@@ -35,7 +35,11 @@ struct Span<'a> {
 }
 
 /// Returns the trace events of a job with `reduces` reduce tasks, in no particular order.
-pub(super) fn job_events(activity: &Activity, calls: &[Call], reduces: u32) -> Vec<Line<String>> {
+pub(super) fn job_events(
+    activity: &Activity,
+    calls: &[RecordedCall],
+    reduces: u32,
+) -> Vec<Line<String>> {
     let names = activity.process_names();
     let line = |at: Duration, actor: &str, event: TraceEvent, data: u64, text: String| Line {
         ns: at.as_nanos() as u64,
@@ -88,7 +92,7 @@ pub(super) fn job_events(activity: &Activity, calls: &[Call], reduces: u32) -> V
 /// own `Span`, as do the calls whose indices are in `blamed`. If `splits_tasks` is true, calls are
 /// merged only if their keys belong to the same reduce task.
 fn merge_calls<'a>(
-    calls: &'a [Call],
+    calls: &'a [RecordedCall],
     reduces: u32,
     blamed: &[usize],
     splits_tasks: bool,
@@ -152,7 +156,7 @@ mod tests {
     use super::*;
     use crate::job::REDUCES;
 
-    fn texts(activity: &Activity, calls: &[Call]) -> Vec<String> {
+    fn texts(activity: &Activity, calls: &[RecordedCall]) -> Vec<String> {
         let lines = job_events(activity, calls, REDUCES).into_iter();
         lines.map(|line| format!("{} {}", line.kind, line.text).trim().to_owned()).collect()
     }
@@ -160,9 +164,9 @@ mod tests {
     #[test]
     fn trace_merges_fast_reduce_calls_of_one_task_into_one_span() {
         let calls = [
-            Call::example(Phase::Reduce, 1, "alpha", 0, Some(1)),
-            Call::example(Phase::Reduce, 1, "sierra", 1, Some(2)),
-            Call::example(Phase::Reduce, 1, "uniform", 2, None),
+            RecordedCall::example(Phase::Reduce, 1, "alpha", 0, Some(1)),
+            RecordedCall::example(Phase::Reduce, 1, "sierra", 1, Some(2)),
+            RecordedCall::example(Phase::Reduce, 1, "uniform", 2, None),
         ];
         let activity = Activity::default();
         activity.blame([2]);
@@ -179,8 +183,9 @@ mod tests {
 
     #[test]
     fn trace_merges_thousands_of_reduce_calls_from_different_tasks() {
-        let call = |ms: u64| Call::example(Phase::Reduce, 1, &format!("k{ms}"), ms, Some(ms + 1));
-        let calls: Vec<Call> = (0..5000).map(call).collect();
+        let call =
+            |ms: u64| RecordedCall::example(Phase::Reduce, 1, &format!("k{ms}"), ms, Some(ms + 1));
+        let calls: Vec<RecordedCall> = (0..5000).map(call).collect();
         assert_eq!(
             texts(&Activity::default(), &calls),
             [r#"call reduce("k0" … "k4999")"#, "call return 5000 results"]

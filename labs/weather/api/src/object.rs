@@ -93,7 +93,7 @@ pub enum Answer {
 pub fn implement(submission: Submission, aggregators: Aggregators) -> Submission {
     submission.implement::<Weather, _>(move |(solution, k, period), Env { peers, .. }| {
         let get_weather_data: GetWeatherData = Arc::new(move |station, batch| {
-            let call = waits::Call { awaits: "a weather station's answer", at: None };
+            let call = waits::BlockingCall { awaits: "a weather station's answer", at: None };
             let reply = call.during(|| peers[0].exchange("Station.Ask", encode(&(station, batch))));
             reply.ok().and_then(|reply| decode(&reply)).expect("stations answer or hang")
         });

@@ -11,7 +11,7 @@ use super::history::{Method, Operation, Outcome};
 
 /// A get, or a put with a value and an expected version.
 #[derive(PartialEq, Eq, Hash)]
-struct Call {
+struct VersionedCall {
     key: String,
     put: Option<(Arc<str>, u64)>,
     /// Whether the call is a put that was rejected with `ErrVersion`, and whose value no client has
@@ -24,15 +24,15 @@ struct Call {
 struct VersionedKv;
 
 impl Model for VersionedKv {
-    type Call = Call;
+    type Call = VersionedCall;
     type Answer = Outcome;
     type State = (Arc<str>, u64);
 
-    fn key(call: &Call) -> &str {
+    fn key(call: &VersionedCall) -> &str {
         &call.key
     }
 
-    fn new(_: &[(&Call, &Outcome)]) -> Self {
+    fn new(_: &[(&VersionedCall, &Outcome)]) -> Self {
         Self
     }
 
@@ -43,7 +43,7 @@ impl Model for VersionedKv {
     fn step(
         &self,
         state: &Self::State,
-        call: &Call,
+        call: &VersionedCall,
         answer: Option<&Outcome>,
     ) -> Option<Self::State> {
         let allows = |codes: &[&str]| answer.is_none_or(|answer| codes.contains(&&*answer.code));
@@ -60,7 +60,7 @@ impl Model for VersionedKv {
         }
     }
 
-    fn is_read(call: &Call, answer: Option<&Outcome>) -> bool {
+    fn is_read(call: &VersionedCall, answer: Option<&Outcome>) -> bool {
         call.put.is_none()
             || call.is_rejected_put
             || answer.is_some_and(|answer| matches!(&*answer.code, "ErrVersion" | "ErrNoKey"))
@@ -75,7 +75,7 @@ pub(super) fn find(operations: &[Operation<'_>]) -> Option<Finding> {
             operation.expected_version.map(|version| (Arc::clone(&operation.written), version));
         let is_rejected_put =
             operation.has_code("ErrVersion") && !read_values.contains(&operation.written);
-        let call = Call { key: operation.key.to_owned(), put, is_rejected_put };
+        let call = VersionedCall { key: operation.key.to_owned(), put, is_rejected_put };
         operation.is_versioned().then(|| (call, operation.outcome.clone().filter(|_| has_answer)))
     };
     // Like the course's test, first assume that every put has reached a server before it returns.

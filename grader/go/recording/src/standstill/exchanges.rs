@@ -28,7 +28,7 @@ impl fmt::Display for Caller {
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Call<'a> {
+pub(super) enum ExchangedCall<'a> {
     /// A call of a client's method, as the trace shows it.
     Operation(&'a str),
     /// An RPC with its JSON `arguments`. `receiver` is the trace lane of the server, if known.
@@ -39,7 +39,7 @@ pub(super) enum Call<'a> {
 pub(super) struct Exchange<'a> {
     pub(super) node: NodeId,
     pub(super) caller: Caller,
-    pub(super) call: Call<'a>,
+    pub(super) call: ExchangedCall<'a>,
     /// The arguments of an operation that are strings, such as a key and a value.
     pub(super) texts: &'a [String],
     /// The formatted results of an operation, or the JSON reply to an RPC.
@@ -52,15 +52,15 @@ impl Exchange<'_> {
     /// Returns the trace lane of the server that has answered an RPC.
     pub(super) fn receiver(&self) -> Option<usize> {
         match self.call {
-            Call::Rpc { receiver, .. } => receiver,
-            Call::Operation(_) => None,
+            ExchangedCall::Rpc { receiver, .. } => receiver,
+            ExchangedCall::Operation(_) => None,
         }
     }
 
     pub(super) fn result_text(&self) -> Cow<'_, str> {
         match self.call {
-            Call::Operation(_) => String::from_utf8_lossy(self.result),
-            Call::Rpc { .. } => format_value(self.result).into(),
+            ExchangedCall::Operation(_) => String::from_utf8_lossy(self.result),
+            ExchangedCall::Rpc { .. } => format_value(self.result).into(),
         }
     }
 
@@ -71,8 +71,8 @@ impl Exchange<'_> {
 
     pub(super) fn call_and_result(&self) -> String {
         let call = match self.call {
-            Call::Operation(text) => text.to_owned(),
-            Call::Rpc { method, arguments, .. } => {
+            ExchangedCall::Operation(text) => text.to_owned(),
+            ExchangedCall::Rpc { method, arguments, .. } => {
                 format!("{} {}", strip_service(method), format_value(arguments))
             }
         };
@@ -110,7 +110,7 @@ pub(super) fn collect<'a>(
         else {
             return None;
         };
-        exchange((start, end), Call::Operation(text), &*call.texts, results.as_bytes())
+        exchange((start, end), ExchangedCall::Operation(text), &*call.texts, results.as_bytes())
     };
     let from_rpc = |start: usize| {
         let EventKind::RpcSent(call) = events[start].kind else { return None };
@@ -118,7 +118,7 @@ pub(super) fn collect<'a>(
         let call @ RpcCall { method, arguments, returned, .. } = &event_log.calls[call];
         exchange(
             (start, returned.as_ref()?.0),
-            Call::Rpc { receiver, method, arguments },
+            ExchangedCall::Rpc { receiver, method, arguments },
             &[],
             call.reply()?,
         )

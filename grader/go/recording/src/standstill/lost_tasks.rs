@@ -5,7 +5,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::exchanges::{Call, Exchange};
+use super::exchanges::{Exchange, ExchangedCall};
 use crate::event_log::{EventKind, EventLog};
 use crate::exit::Exit;
 use crate::lanes::Lanes;
@@ -78,7 +78,7 @@ pub(super) fn find<'e, 'a>(
     let last_exchanges = exchanges.iter().rev().filter(|exchange| seen.insert(exchange.node));
     let deaths = last_exchanges.filter(is_task).filter_map(|exchange| {
         let &(exit_event, exit) = exits.get(&exchange.node)?;
-        let Call::Rpc { method, .. } = exchange.call else { return None };
+        let ExchangedCall::Rpc { method, .. } = exchange.call else { return None };
         // Workers often exit with an error once their coordinator is gone.
         let is_death = exit != Exit::Code(0) && coordinator_end.is_none_or(|end| exit_event < end);
         is_death.then_some((exchange, method, exit_event, exit))

@@ -20,7 +20,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::Duration;
 use labrt::world::{self, Busy};
-use protocol::node::{Answer, Call, CallError, Event, CONSTRUCTOR_CALL, Start, Value};
+use protocol::node::{Answer, CONSTRUCTOR_CALL, CallError, Event, NodeCall, Start, Value};
 use protocol::{Cause, Clock, Failure, FailureKind};
 
 use self::connection::{Connection, LockstepChannel};
@@ -195,7 +195,7 @@ impl Node {
 }
 
 impl Process for Node {
-    fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Value> {
+    fn call(&self, call: NodeCall, timeout: Option<Duration>) -> Option<Value> {
         let (answer, thread) = (Slot::new(), thread::ordinal());
         self.post(|inbox, id| {
             inbox.calls.insert(id, PendingCall { answer: answer.clone(), thread });
@@ -207,7 +207,7 @@ impl Process for Node {
         }
     }
 
-    fn tell(&self, call: Call) {
+    fn tell(&self, call: NodeCall) {
         self.post(|_, id| Event::Call { id, call });
     }
 

@@ -14,7 +14,7 @@ use labrt::trace;
 use labrt::world::{self, Busy};
 use labrt::{exit_by, exit_now, host, machine};
 use protocol::node::frame::FrameError;
-use protocol::node::{Event, CONSTRUCTOR_CALL, Output};
+use protocol::node::{CONSTRUCTOR_CALL, Event, Output};
 use protocol::probe::ThreadStep;
 use protocol::trace::TraceEvent;
 use protocol::{Cause, Failure, FailureKind};

@@ -24,7 +24,7 @@ use protocol::hint::Part;
 
 use super::app::App;
 use super::comparison::Comparison;
-use super::probe::{Call, Phase, WrongValues};
+use super::probe::{Phase, RecordedCall, WrongValues};
 
 /// The calls, process exits and files that the test has observed in a job before the failure.
 #[derive(Default)]
@@ -36,7 +36,7 @@ pub(super) struct Observations {
     /// Number of reduce tasks.
     pub(super) reduces: u32,
     /// All map and reduce calls, in the order in which they began.
-    pub(super) calls: Vec<Call>,
+    pub(super) calls: Vec<RecordedCall>,
     pub(super) wrong_values: Vec<WrongValues>,
     /// When the coordinator exited successfully, if it did.
     pub(super) done_at: Option<Duration>,
@@ -119,12 +119,13 @@ pub(super) fn find_cause_in_unfinished_job(
 /// Returns the indices of the calls whose work was still not done at `time`. The work is done once
 /// any worker's call for the same file or key has returned a result. Calls that returned an error
 /// are ignored.
-pub(super) fn lost_calls(calls: &[Call], time: Duration) -> Vec<usize> {
+pub(super) fn lost_calls(calls: &[RecordedCall], time: Duration) -> Vec<usize> {
     let returned = calls.iter().filter(|call| call.had_returned(time));
     let finished: BTreeSet<(Phase, &str)> =
         returned.map(|call| (call.phase, &*call.name)).collect();
-    let is_lost =
-        |call: &Call| call.failed.is_none() && !finished.contains(&(call.phase, &*call.name));
+    let is_lost = |call: &RecordedCall| {
+        call.failed.is_none() && !finished.contains(&(call.phase, &*call.name))
+    };
     (0..calls.len()).filter(|index| is_lost(&calls[*index])).collect()
 }
 
@@ -140,7 +141,7 @@ impl Observations {
         &'a self,
         phase: Phase,
         name: &'a str,
-    ) -> impl Iterator<Item = (usize, &'a Call)> {
+    ) -> impl Iterator<Item = (usize, &'a RecordedCall)> {
         self.calls.iter().enumerate().filter(move |(_, call)| call.is_for(phase, name))
     }
 
@@ -155,7 +156,7 @@ impl Observations {
         self.calls_for(phase, name).map(|(_, call)| call.pid).collect::<BTreeSet<_>>().len() > 1
     }
 
-    fn worker_name(&self, call: &Call) -> &str {
+    fn worker_name(&self, call: &RecordedCall) -> &str {
         self.process_names.get(&call.pid).map_or("a worker", String::as_str)
     }
 
@@ -170,7 +171,7 @@ impl Observations {
     }
 }
 
-/// Returns the name of the input file at `path`, as it appears in a [`Call`].
+/// Returns the name of the input file at `path`, as it appears in a [`RecordedCall`].
 fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }

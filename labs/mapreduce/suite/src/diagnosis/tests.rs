@@ -33,7 +33,7 @@ impl Job {
         let inputs = vec![("in/a.txt".into(), WORDS.repeat(2)), ("in/b.txt".into(), WORDS.into())];
         let expected = JobOutput::expected(app.model(), &inputs, REDUCES).unwrap();
         let mut calls = vec![map(1, "a.txt", Some(10)), map(2, "b.txt", Some(10))];
-        let reduce = |key: &String| Call::example(Phase::Reduce, 1, key, 20, Some(30));
+        let reduce = |key: &String| RecordedCall::example(Phase::Reduce, 1, key, 20, Some(30));
         calls.extend(expected.keys.iter().map(reduce));
         let observed = Observations {
             app: Some(app),
@@ -74,8 +74,8 @@ impl Job {
     }
 }
 
-fn map(pid: u32, file: &str, end: Option<u64>) -> Call {
-    Call::example(Phase::Map, pid, file, 0, end)
+fn map(pid: u32, file: &str, end: Option<u64>) -> RecordedCall {
+    RecordedCall::example(Phase::Map, pid, file, 0, end)
 }
 
 /// Returns the cause that is found after `mistake` has changed a correct job.
@@ -143,7 +143,7 @@ fn diagnosis_explains_why_an_output_file_is_missing() {
     assert_cause("counted a task twice", |job| {
         remove_file(job);
         job.observed.calls[2].returned = None;
-        job.observed.calls.push(Call::example(Phase::Reduce, 2, "zulu", 40, Some(50)));
+        job.observed.calls.push(RecordedCall::example(Phase::Reduce, 2, "zulu", 40, Some(50)));
     });
 }
 

@@ -8,7 +8,7 @@ use super::journal::{EventKind, JournalEntry, Phase};
 
 /// One map or reduce call. All times are measured from the start of the run.
 #[derive(Clone, Debug)]
-pub(crate) struct Call {
+pub(crate) struct RecordedCall {
     pub(crate) phase: Phase,
     /// ID of the worker process that made the call.
     pub(crate) pid: u32,
@@ -23,7 +23,7 @@ pub(crate) struct Call {
     pub(crate) pair_count: usize,
 }
 
-impl Call {
+impl RecordedCall {
     pub(crate) fn is_for(&self, phase: Phase, name: &str) -> bool {
         self.phase == phase && self.name == name
     }
@@ -48,7 +48,7 @@ impl Call {
 }
 
 /// Returns the calls in the order in which they began. A call keeps its index if the journal grows.
-pub(super) fn from_entries(entries: &[JournalEntry]) -> Vec<Call> {
+pub(super) fn from_entries(entries: &[JournalEntry]) -> Vec<RecordedCall> {
     let mut calls = Vec::new();
     let mut running = BTreeMap::<(u32, Phase, &str), VecDeque<usize>>::new();
     for JournalEntry { phase, kind, pid, name, at, pair_count } in entries {
@@ -56,7 +56,7 @@ pub(super) fn from_entries(entries: &[JournalEntry]) -> Vec<Call> {
         match kind {
             EventKind::Begin => {
                 attempts.push_back(calls.len());
-                calls.push(Call {
+                calls.push(RecordedCall {
                     phase: *phase,
                     pid: *pid,
                     name: name.clone(),

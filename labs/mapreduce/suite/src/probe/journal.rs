@@ -8,7 +8,7 @@ use labkit::bookkeeping::Lock;
 use labrt::load::Stopwatch;
 use labrt::time::Duration;
 
-use super::calls::{self, Call};
+use super::calls::{self, RecordedCall};
 
 /// Maximum number of reduce calls with wrong values that a journal stores.
 const MAX_WRONG_VALUES: usize = 20;
@@ -92,7 +92,7 @@ impl Journal {
     }
 
     /// Returns all calls so far, in the order in which they began.
-    pub(crate) fn calls(&self) -> Vec<Call> {
+    pub(crate) fn calls(&self) -> Vec<RecordedCall> {
         calls::from_entries(&self.read())
     }
 

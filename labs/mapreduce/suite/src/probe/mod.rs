@@ -27,7 +27,7 @@ use super::process::ProcessHandle;
 use action::CallContext;
 
 pub(super) use action::{CallError, Gates, ProbeAction};
-pub(super) use calls::Call;
+pub(super) use calls::RecordedCall;
 pub(super) use journal::{
     EventKind, IdleTimer, Journal, JournalEntry, Phase, WrongValues, count_overlapping_calls,
     describe_unfinished_calls, first_repeated_call, has_ended, has_running_call, started_calls,
