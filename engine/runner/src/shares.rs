@@ -147,11 +147,6 @@ impl Shares {
         HOLDER.get_or_init(|| MACHINE.get_or_init(|| Self::new(cores() * PER_CORE)).join())
     }
 
-    /// Returns the total number of CPU shares, both free and reserved.
-    pub fn count(&self) -> usize {
-        self.count
-    }
-
     /// Registers a new holder, which is entitled to an equal part of the CPU shares.
     pub fn join(&self) -> Holder<'_> {
         let mut state = self.lock_state();

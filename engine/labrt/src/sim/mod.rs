@@ -270,12 +270,6 @@ impl Sim {
         self.core.borrow().threads(group)
     }
 
-    /// Returns a one-line description of each thread in `group`, in order of creation.
-    pub(crate) fn describe_group(&self, group: &Group) -> Vec<String> {
-        let core = self.core.borrow();
-        core.live_tasks(Some(group)).map(|task| core.describe(task)).collect()
-    }
-
     /// Returns the number of steps that all threads have taken so far.
     pub(crate) fn steps(&self) -> u64 {
         self.core.borrow().steps

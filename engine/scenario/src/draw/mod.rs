@@ -104,11 +104,8 @@ impl Options {
     /// Returns one of three option sets for tests, depending on `index`. The sets are the default,
     /// all faults, and all faults with clients.
     pub(crate) fn test_variant(index: u64) -> Self {
-        let all_faults = Self {
-            faults: OptionalFault::ALL_WITH_STALL.into(),
-            snapshots: true,
-            ..Self::default()
-        };
+        let all_faults =
+            Self { faults: OptionalFault::ALL.into(), snapshots: true, ..Self::default() };
         match index % 3 {
             0 => Self::default(),
             1 => all_faults,
@@ -388,7 +385,7 @@ mod tests {
     fn optional_fault_is_generated_only_when_enabled() {
         let words = [" hold ", " duplicate ", " with replies", " pause ", " clock ", " stall"];
         for clients in [vec![], vec![3]] {
-            for (&fault, expected_word) in OptionalFault::ALL_WITH_STALL.iter().zip(words) {
+            for (&fault, expected_word) in OptionalFault::ALL.iter().zip(words) {
                 let (faults, clients) = (vec![fault], clients.clone());
                 let options = Options { clients, faults, ..Options::default() };
                 let all_text: String =

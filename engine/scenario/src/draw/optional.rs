@@ -26,12 +26,8 @@ pub enum OptionalFault {
 }
 
 impl OptionalFault {
-    /// All optional faults of the network and the machines. The list does not include
-    /// [`Stall`](Self::Stall).
-    pub const ALL: [Self; 5] = [Self::Hold, Self::Duplicate, Self::Link, Self::Pause, Self::Clock];
-
-    /// The faults in [`ALL`](Self::ALL), and [`Stall`](Self::Stall).
-    pub const ALL_WITH_STALL: &[Self] =
+    /// All optional faults.
+    pub const ALL: &[Self] =
         &[Self::Hold, Self::Duplicate, Self::Link, Self::Pause, Self::Clock, Self::Stall];
 }
 
@@ -52,7 +48,7 @@ impl FromStr for OptionalFault {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let faults = Self::ALL_WITH_STALL.iter().copied();
+        let faults = Self::ALL.iter().copied();
         faults.clone().find(|fault| fault.to_string() == text).ok_or_else(|| {
             let all = faults.map(|fault| fault.to_string()).collect::<Vec<_>>().join(", ");
             format!(
@@ -76,8 +72,12 @@ pub(super) fn add_faults(
     network: &mut Network,
     allowed: &[OptionalFault],
 ) {
-    for fault in OptionalFault::ALL {
-        if !timeline.rng.chance(FAULT_PERCENT) || !allowed.contains(&fault) {
+    for &fault in OptionalFault::ALL {
+        // `Scenario::draw` adds stalls to scenarios of every kind.
+        if fault == OptionalFault::Stall
+            || !timeline.rng.chance(FAULT_PERCENT)
+            || !allowed.contains(&fault)
+        {
             continue;
         }
         let add_fault = match fault {
@@ -89,7 +89,6 @@ pub(super) fn add_faults(
                 add_clock_drift(timeline);
                 continue;
             }
-            // `Scenario::draw` adds stalls to scenarios of every kind.
             OptionalFault::Stall => continue,
             OptionalFault::Hold => add_hold,
             OptionalFault::Link => add_link_cut,

@@ -26,7 +26,7 @@ use crate::workers::environment::{Builder, Environment};
 /// Installs the given version of Go. Prints only the installation folder to standard output, so
 /// that scripts can read it.
 pub(crate) fn install_go(version: &str) -> Result<u8> {
-    let folder = install::install_version(version, &Interrupt::listen()?)?;
+    let folder = install::install(version, &Interrupt::listen()?)?;
     terminal::tell(
         "Go is installed in the folder below. `grader` uses a supported Go from PATH if there\nis \
          one, and otherwise the oldest Go that this command has installed. To choose a Go\n\

@@ -207,7 +207,7 @@ impl FromStr for Faults {
 
     fn from_str(text: &str) -> Result<Self, String> {
         match text {
-            "all" => Ok(Self(scenario::OptionalFault::ALL_WITH_STALL.into())),
+            "all" => Ok(Self(scenario::OptionalFault::ALL.into())),
             "none" => Ok(Self(Vec::new())),
             _ => {
                 text.split(',').map(|name| name.trim().parse()).collect::<Result<_, _>>().map(Self)

@@ -173,7 +173,7 @@ fn lab_for_test(test: &str) -> Result<&'static Lab> {
 /// Rejects the flags that are not supported for a lab in Go. `--faults all` is accepted, and means
 /// all faults that are supported in Go.
 fn validate_go_flags(args: &ExploreArgs) -> Result<()> {
-    let explicit = args.faults.iter().filter(|faults| faults.0 != OptionalFault::ALL_WITH_STALL);
+    let explicit = args.faults.iter().filter(|faults| faults.0 != OptionalFault::ALL);
     let unsupported =
         explicit.flat_map(|faults| &faults.0).find(|fault| !GO_FAULTS.contains(fault));
     let rejected_flag = (unsupported.map(|fault| format!("--faults {fault}")))

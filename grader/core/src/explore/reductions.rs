@@ -251,7 +251,7 @@ mod tests {
 
     #[test]
     fn every_shrink_candidate_is_a_smaller_valid_scenario() {
-        let faults = OptionalFault::ALL_WITH_STALL.into();
+        let faults = OptionalFault::ALL.into();
         let all_faults = Options { faults, snapshots: true, ..Options::default() };
         let with_clients =
             Options { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all_faults.clone() };

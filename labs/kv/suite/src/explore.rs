@@ -30,7 +30,7 @@ pub(crate) const RANDOM_SCENARIOS: Test = Test {
             servers: [&[1; 3][..], &[2], &[3; 8], &[5; 3]].concat(),
             clients: vec![2, 3, 4, 4],
             snapshots: true,
-            faults: OptionalFault::ALL_WITH_STALL.into(),
+            faults: OptionalFault::ALL.into(),
             ..Options::default()
         };
         drawn::play(ctx, EXPLORER, options, 24)

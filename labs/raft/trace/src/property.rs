@@ -102,12 +102,6 @@ impl Property {
         Self::ALL.into_iter().find(|property| property.name() == name)
     }
 
-    /// Describes the part of a Raft implementation that most often violates this property. The text
-    /// tells a student where to start looking for the mistake.
-    pub const fn kept_by(self) -> &'static str {
-        self.parts()[0].description()
-    }
-
     /// Returns the parts of a Raft implementation that usually violate this property, with the most
     /// likely part first.
     #[doc(hidden)]

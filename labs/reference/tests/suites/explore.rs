@@ -50,8 +50,7 @@ fn reference_raft_passes_random_scenarios_with_commits_and_crashes() {
     let (mut committed, mut changed_leader, mut crashed_leader) = (0, 0, 0);
     let mut slowest = Duration::ZERO;
     for seed in 0..RUNS {
-        let options =
-            Options { faults: OptionalFault::ALL_WITH_STALL.into(), ..Options::default() };
+        let options = Options { faults: OptionalFault::ALL.into(), ..Options::default() };
         let scenario = Scenario::draw(seed, &options);
         let (history, ended, recovery) = run_on_reference(&scenario, seed);
         slowest = slowest.max(recovery);

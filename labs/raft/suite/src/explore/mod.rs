@@ -61,7 +61,7 @@ pub(crate) const RANDOM_SNAPSHOT_SCENARIOS: Test = Test {
 fn scenario_options() -> Options {
     Options {
         servers: [&[1, 2][..], &[3; 9], &[5; 3]].concat(),
-        faults: OptionalFault::ALL_WITH_STALL.into(),
+        faults: OptionalFault::ALL.into(),
         ..Options::default()
     }
 }
