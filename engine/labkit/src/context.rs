@@ -8,25 +8,21 @@ mod steps;
 mod tally;
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use labapi::Submission;
 use labrpc::Network;
 use labrt::diagnosis::{dismiss_clues, has_branched};
 use labrt::waits::{self, Thread, explained};
-use protocol::{Lead, Limits, Locks};
 
 use crate::Failure;
 use crate::bookkeeping::Lock;
 use crate::conduct::Conduct;
+#[doc(hidden)]
+pub use harness::RunSettings;
 pub use tally::{PropertyCheck, Tally};
-
-/// A callback that returns the state of all threads, grouped by the submission process that runs
-/// them.
-type NodeThreadsFn = Arc<dyn Fn() -> Vec<Vec<Thread>> + Send + Sync>;
 
 /// A callback that returns how often each property has been checked so far. It may be called from
 /// outside the `labrt` runtime.
@@ -41,7 +37,6 @@ struct State {
     /// The networks of the scenarios that the test has started so far.
     networks: Vec<Network>,
     tally: Tally,
-    leads: BTreeSet<Lead>,
     step: Option<Cow<'static, str>>,
     letters: letters::ServerLetters,
     round: Option<steps::Round>,
@@ -78,20 +73,11 @@ pub struct Context {
     submission: Submission,
     network: Network,
     checkers: bool,
-    /// Whether starting a server launches an external program, such as an interpreter.
-    pub(crate) has_slow_starts: bool,
     /// Whether the current scenario was generated from the run's original seed, before
     /// `grader replay --why` switched the run to another seed.
     is_from_original_seed: bool,
-    verbosity: u8,
-    limits: Limits,
-    program: PathBuf,
-    schedule: Option<PathBuf>,
-    locks: Option<Arc<Locks>>,
+    pub(crate) settings: Arc<RunSettings>,
     steps: &'static [&'static str],
-    /// Returns the threads of the submission's processes. `None` if the submission runs in this
-    /// process.
-    node_threads: Option<NodeThreadsFn>,
     /// The data that the test reports. The harness reads it from outside the `labrt` runtime.
     state: Arc<Lock<State>>,
     conduct: Arc<Conduct>,
@@ -116,14 +102,14 @@ impl Context {
     /// Returns the log verbosity that the user requested, where 0 means no log. A suite that sets
     /// [`processes`](crate::Suite::processes) passes this value to the processes that it starts.
     pub fn verbosity(&self) -> u8 {
-        self.verbosity
+        self.settings.verbosity
     }
 
     /// Returns the path of the submission's executable. A suite that sets
     /// [`processes`](crate::Suite::processes) starts its processes from this executable. For other
     /// suites, the path may be empty.
     pub fn program(&self) -> &Path {
-        &self.program
+        &self.settings.program
     }
 
     /// Returns the submission under test. A test without a cluster creates the object to test with
@@ -198,7 +184,7 @@ impl Context {
     }
 
     fn threads_by_node(&self) -> Vec<Vec<waits::Thread>> {
-        match &self.node_threads {
+        match &self.settings.node_threads {
             Some(node_threads) => node_threads(),
             None => vec![server_threads(waits::here())],
         }
@@ -228,7 +214,7 @@ impl Context {
         self.clear_scenario_data();
         let (calls, bytes) =
             (self.traffic(Network::total_count), self.traffic(Network::total_bytes));
-        network.enforce_limits(self.limits, calls, bytes);
+        network.enforce_limits(self.settings.limits, calls, bytes);
         self.with_state(|state| {
             state.added_monitors.extend(state.monitor.take());
             state.networks.push(network.clone());

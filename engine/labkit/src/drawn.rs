@@ -25,7 +25,8 @@ pub const TEST: Test = Test {
 /// Runs only one scenario on the real clock or with servers in other languages, because there is no
 /// time for more. If `options` allows snapshots, all scenarios use snapshots.
 pub fn play(ctx: &Context, explorer: Explorer, options: Options, count: u32) -> Result {
-    let count = if world::clock() == Clock::Real || ctx.has_slow_starts { 1 } else { count };
+    let count =
+        if world::clock() == Clock::Real || ctx.settings.has_slow_starts { 1 } else { count };
     let mut rng = labrt::rand::rng();
     // Use the same cluster size for all scenarios, because they are printed in the same log output,
     // which has one column for each server.

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use labapi::Submission;
 use labkit::Context;
+use labkit::context::RunSettings;
 use labrt::host;
 use labrt::trace;
 use labrt::world::{self, Config, Outcome};
@@ -100,23 +101,26 @@ fn context_adapter(
     limits: Limits,
     nodes: Option<Arc<Nodes>>,
 ) -> impl FnOnce(Context) -> Context + Send + use<> {
-    let Request { vlevel, probe, .. } = *request;
-    let program = request.node.as_ref().map_or_default(|node| node.path.clone());
     let has_command = request.command.is_some();
-    let schedule = request.schedule.clone();
-    let locks = request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone();
-    move |context: Context| {
-        probe.into_iter().for_each(labrt::diagnosis::set_probe);
-        let context = context.with_verbosity(vlevel).with_program(program).with_schedule(schedule);
-        let context = context.with_locks(locks).with_slow_starts(has_command);
-        let context = context.with_traffic_limits(limits);
-        match nodes {
-            Some(nodes) => context.with_lives(move || host::run_frozen(|| nodes.threads())),
+    let settings = RunSettings {
+        limits,
+        verbosity: request.vlevel,
+        has_slow_starts: has_command,
+        program: request.node.as_ref().map_or_default(|node| node.path.clone()),
+        schedule: request.schedule.clone(),
+        locks: request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone(),
+        node_threads: match nodes {
+            Some(nodes) => Some(Box::new(move || host::run_frozen(|| nodes.threads()))),
             // Report no threads for servers in other languages. The threads that communicate with
             // them belong to the toolkit, and would not help a student.
-            None if has_command => context.with_lives(Vec::new),
-            None => context,
-        }
+            None if has_command => Some(Box::new(Vec::new)),
+            None => None,
+        },
+    };
+    let probe = request.probe;
+    move |context: Context| {
+        probe.into_iter().for_each(labrt::diagnosis::set_probe);
+        context.with_settings(settings)
     }
 }
 

@@ -117,7 +117,7 @@ impl FinishedRun<'_> {
             history: tally.history.clone(),
             log_focus: tally.log_focus.clone(),
             situations: tally.situations.clone(),
-            leads: self.context.map_or_default(Context::leads),
+            leads: tally.leads,
             wall_s: self.start.elapsed().as_secs_f64(),
             servers: tally.servers,
             rpcs: traffic(Network::total_count),

@@ -1,6 +1,7 @@
 //! Collects the data that a test reports about its run, such as warnings and property checks.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::{Lead, LogFocus};
@@ -34,6 +35,8 @@ pub struct Tally {
     /// Coverage IDs of the states that the cluster reached. `grader explore` uses them to search
     /// for new states.
     pub situations: Vec<u32>,
+    /// The signs of possible bugs that the test has recorded.
+    pub leads: BTreeSet<Lead>,
     /// The part of the log that shows the cause of the failure, if the test knows that part.
     pub log_focus: Option<LogFocus>,
 }
@@ -129,7 +132,7 @@ impl Context {
     /// it.
     #[doc(hidden)]
     pub fn add_lead(&self, lead: Lead) {
-        self.with_state(|state| state.leads.insert(lead));
+        self.with_state(|state| state.tally.leads.insert(lead));
     }
 
     /// Sets the part of the log that shows the cause of the failure that the test is about to
