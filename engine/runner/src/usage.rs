@@ -24,10 +24,19 @@ use crate::Allowance;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Excess {
     /// The run exceeded its memory limit.
-    Memory { used: u64, limit: u64 },
-    /// The run exceeded its disk limit. `used` is a lower bound on the bytes in use, or `None` if
-    /// the files could not be measured.
-    Disk { used: Option<u64>, limit: u64 },
+    Memory {
+        /// The memory in use.
+        used: u64,
+        /// The memory limit.
+        limit: u64,
+    },
+    /// The run exceeded its disk limit.
+    Disk {
+        /// A lower bound on the bytes in use, or `None` if the files could not be measured.
+        used: Option<u64>,
+        /// The disk limit.
+        limit: u64,
+    },
 }
 
 /// Interval between two checks of the memory usage of a single-process run. This is short enough

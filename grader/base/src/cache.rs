@@ -28,7 +28,6 @@ mod tests;
 
 use std::fs::{self, File, TryLockError};
 use std::io;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};

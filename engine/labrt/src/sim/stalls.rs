@@ -171,7 +171,6 @@ impl SimCore {
                 let text = format_args!("{name} waits for {duration_s:.3} s at {place}");
                 self.relay_trace_line(at_ns, &thread, TraceEvent::Stall.into(), 0, text);
             }
-            _ => {}
         }
     }
 }

@@ -5,48 +5,12 @@
 //!
 //! The largest reductions come first. They remove servers, or half of the events at once (delta
 //! debugging, Zeller and Hildebrandt 2002). Later candidates remove single events or network
-//! conditions, simplify events, or shorten the gaps between events. Each candidate has a smaller
-//! [`size`], so the process terminates.
+//! conditions, simplify events, or shorten the gaps between events. Each candidate is smaller, as
+//! the tests measure with `size`, so the process terminates.
 
 use std::collections::BTreeSet;
 
 use scenario::{Action, Event, Millis, Network, Scenario, Victim};
-
-/// Returns a measure of the scenario's size, which every shrinking candidate reduces.
-///
-/// The tuple is compared lexicographically. Its elements are:
-///
-/// 1. the number of events;
-/// 2. the number of servers and clients;
-/// 3. the number of commands;
-/// 4. the number of conditions, such as message loss;
-/// 5. the number of partition group members, plus the number of targets such as `all` that can be
-///    simplified;
-/// 6. the end time in milliseconds;
-/// 7. the sum of the event times in milliseconds.
-fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
-    let members = |event: &Event| match &event.action {
-        Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
-        Action::Submit { to: Victim::All | Victim::Others, .. }
-        | Action::Crash(Victim::All | Victim::Others)
-        | Action::Restart(Victim::All | Victim::Others)
-        | Action::Disconnect(Victim::All | Victim::Others)
-        | Action::Call { client: Victim::Clients, .. } => 1,
-        _ => 0,
-    };
-    (
-        scenario.events.len(),
-        scenario.servers + scenario.clients,
-        scenario.commands(),
-        scenario.network.conditions()
-            + usize::from(scenario.apply_ms > 0)
-            + usize::from(scenario.snapshots > 0)
-            + usize::from(scenario.value_bytes > 0),
-        scenario.events.iter().map(members).sum(),
-        scenario.until.0,
-        scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
-    )
-}
 
 /// Truncates `scenario` just after the time `seen`, at which a failure was observed. Returns `None`
 /// if the scenario already ends by then.
@@ -248,6 +212,42 @@ mod tests {
     use scenario::{OptionalFault, Options};
 
     use super::*;
+
+    /// Returns a measure of the scenario's size, which every shrinking candidate reduces.
+    ///
+    /// The tuple is compared lexicographically. Its elements are:
+    ///
+    /// 1. the number of events;
+    /// 2. the number of servers and clients;
+    /// 3. the number of commands;
+    /// 4. the number of conditions, such as message loss;
+    /// 5. the number of partition group members, plus the number of targets such as `all` that can be
+    ///    simplified;
+    /// 6. the end time in milliseconds;
+    /// 7. the sum of the event times in milliseconds.
+    fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
+        let members = |event: &Event| match &event.action {
+            Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
+            Action::Submit { to: Victim::All | Victim::Others, .. }
+            | Action::Crash(Victim::All | Victim::Others)
+            | Action::Restart(Victim::All | Victim::Others)
+            | Action::Disconnect(Victim::All | Victim::Others)
+            | Action::Call { client: Victim::Clients, .. } => 1,
+            _ => 0,
+        };
+        (
+            scenario.events.len(),
+            scenario.servers + scenario.clients,
+            scenario.commands(),
+            scenario.network.conditions()
+                + usize::from(scenario.apply_ms > 0)
+                + usize::from(scenario.snapshots > 0)
+                + usize::from(scenario.value_bytes > 0),
+            scenario.events.iter().map(members).sum(),
+            scenario.until.0,
+            scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
+        )
+    }
 
     #[test]
     fn every_shrink_candidate_is_a_smaller_valid_scenario() {
