@@ -194,7 +194,7 @@ fn checker_reports_a_leader_that_keeps_starting_new_elections() {
 #[test]
 fn checker_explains_why_a_command_was_not_applied() {
     let explain = |cluster: &Cluster, index, applied: &[ServerId]| {
-        cluster.0.what_keeps(index, &ALL_SERVERS, applied, 0)
+        cluster.0.why_unapplied(index, &ALL_SERVERS, applied, Duration::ZERO)
     };
     let mut cluster = Cluster::new();
     assert_explains(explain(&cluster, 1, &[]), "sent no RequestVote");
