@@ -45,7 +45,6 @@ pub(crate) fn check_types<C: Contract>() {
 
 /// Returns the name of the first type of `C` that cannot be serialized and deserialized correctly,
 /// or `None` if all types pass the check.
-#[doc(hidden)]
 pub fn faulty_type<C: Contract>() -> Option<&'static str> {
     fn name_if_faulty<T: Message>() -> Option<&'static str> {
         find_valid_encodings(try_round_trip::<T>).is_none().then(type_name::<T>)

@@ -13,7 +13,6 @@ use crate::call_log::{LoggedCall, log_action};
 use crate::{Contract, decode, encoding};
 
 /// Interface to the host of an object. The host is either the test's own process or a node.
-#[doc(hidden)]
 pub trait Process: Send + Sync {
     /// Performs `call` and waits for the result. Returns `None` if `timeout` expires first. A node
     /// that has exited never responds.

@@ -14,7 +14,6 @@ use crate::json::{self, Codec};
 use crate::{Contract, Env, Error, Events, Instance, Object, Process, decode, encoding};
 
 /// A function that starts an object in a node, which is a separate process.
-#[doc(hidden)]
 pub type Launcher = Arc<dyn Fn(Launch) -> Arc<dyn Process> + Send + Sync>;
 
 /// A predicate that returns whether the contract with the given name (`Contract::KIND`) is
@@ -64,25 +63,6 @@ impl Submission {
     pub fn new(name: impl Into<String>) -> Self {
         let (factories, values) = (BTreeMap::new(), BTreeMap::new());
         Self { name: name.into(), factories, values, launcher: None, bridge: None }
-    }
-
-    /// Creates a submission that starts all its objects in nodes (separate processes) through
-    /// `launcher`.
-    #[doc(hidden)]
-    pub fn remote(launcher: Launcher) -> Self {
-        Self { launcher: Some(launcher), ..Self::new("nodes") }
-    }
-
-    /// Registers `launcher` for solutions written in another language. The launcher is used for
-    /// each contract that `accepts` selects and that has no solution in Rust.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn bridged(
-        self,
-        accepts: impl Fn(&str) -> bool + Send + Sync + 'static,
-        launcher: json::Launcher,
-    ) -> Self {
-        Self { bridge: Some((Arc::new(accepts), launcher)), ..self }
     }
 
     fn bridge_launcher(&self, kind: &str) -> Option<&json::Launcher> {
@@ -187,11 +167,31 @@ impl Submission {
         let instance = self.start_as(0, name, init, Env { peers, storage, events })?;
         Some(instance.logged_as(shared_name))
     }
+}
+
+// These methods are for the engine, which hosts the objects.
+#[doc(hidden)]
+impl Submission {
+    /// Creates a submission that starts all its objects in nodes (separate processes) through
+    /// `launcher`.
+    pub fn remote(launcher: Launcher) -> Self {
+        Self { launcher: Some(launcher), ..Self::new("nodes") }
+    }
+
+    /// Registers `launcher` for solutions written in another language. The launcher is used for
+    /// each contract that `accepts` selects and that has no solution in Rust.
+    #[must_use]
+    pub fn bridged(
+        self,
+        accepts: impl Fn(&str) -> bool + Send + Sync + 'static,
+        launcher: json::Launcher,
+    ) -> Self {
+        Self { bridge: Some((Arc::new(accepts), launcher)), ..self }
+    }
 
     /// Creates an object like [`start`](Self::start), as member number `me` of a cluster. `me` is a
     /// server's index in `env.peers`, or a client's number. A solution written in another language
     /// receives this number. Nothing is logged, because the cluster logs what its members do.
-    #[doc(hidden)]
     pub fn start_as<C: Contract>(
         &self,
         me: usize,
@@ -225,7 +225,6 @@ impl Submission {
 
     /// Creates an object in this process on behalf of the thread `caller`. Returns `None` if the
     /// submission has no solution of the contract `launch.kind`.
-    #[doc(hidden)]
     pub fn host(&self, launch: Launch, caller: u32) -> Option<Host> {
         Some(Host::new(Arc::clone(self.factories.get(&*launch.kind)?), launch, caller))
     }

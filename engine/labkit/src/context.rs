@@ -20,9 +20,9 @@ use labrt::waits::{self, Thread, explained};
 use crate::Failure;
 use crate::bookkeeping::Lock;
 use crate::conduct::Conduct;
+pub use tally::PropertyCheck;
 #[doc(hidden)]
-pub use harness::RunSettings;
-pub use tally::{PropertyCheck, Tally};
+pub use {harness::RunSettings, tally::Tally};
 
 /// A callback that returns how often each property has been checked so far. It may be called from
 /// outside the `labrt` runtime.

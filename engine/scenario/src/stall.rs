@@ -59,7 +59,6 @@ fn places_in_history(history: &[String]) -> impl Iterator<Item = Option<String>>
 
 /// Returns a line for the details of a failure, which lists the places of the stall events in the
 /// run's `history`. Returns `None` if there are no such places.
-#[doc(hidden)]
 pub fn describe(history: &[String]) -> Option<String> {
     let mut places: Vec<String> = places_in_history(history).flatten().collect();
     places.dedup();

@@ -2,7 +2,8 @@
 //! need thousands of runs.
 
 use contracts::Submission;
-use labkit::{Context, Tally};
+use labkit::Context;
+use labkit::context::Tally;
 use labrt::world::{Config, End, Stats};
 use protocol::Failure;
 

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use labkit::{Context, Tally};
+use labkit::Context;
+use labkit::context::Tally;
 use labrpc::Network;
 use labrt::waits::{explained, has_culprit};
 use labrt::world::{End, Outcome, Stats};

@@ -10,7 +10,6 @@ use super::{Context, State};
 
 /// The data that a test has reported so far. The harness reads it during or after the run.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct Tally {
     /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: u32,
@@ -126,20 +125,6 @@ impl Context {
     pub fn add_coverage(&self, situations: impl IntoIterator<Item = u32>) {
         let situations: Vec<_> = situations.into_iter().collect();
         self.with_state(|state| state.tally.situations.extend(situations));
-    }
-
-    /// Records a sign of a possible bug. `grader explore` generates further scenarios that target
-    /// it.
-    #[doc(hidden)]
-    pub fn add_lead(&self, lead: Lead) {
-        self.with_state(|state| state.tally.leads.insert(lead));
-    }
-
-    /// Sets the part of the log that shows the cause of the failure that the test is about to
-    /// return. The report prints the command that shows this part.
-    #[doc(hidden)]
-    pub fn set_log_focus(&self, focus: LogFocus) {
-        self.with_state(|state| state.tally.log_focus = Some(focus));
     }
 
     /// Sets the `lines` that appear first in the details of a later failure, replacing any earlier

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use contracts::Submission;
 use harness::{Work, here};
-use labkit::{Context, FailureKind, Suite, Tally, Test};
+use labkit::context::Tally;
+use labkit::{Context, FailureKind, Suite, Test};
 use labrt::time::Duration;
 use labrt::world::Config;
 use toml::{Table, Value};

@@ -13,7 +13,6 @@ use super::Cluster;
 
 /// Extends the message of `failure` to report that the blank entry at `index` caused it. Marks the
 /// failure as a violation of a course rule.
-#[doc(hidden)]
 pub fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
     failure.message = format!(
         "{}. A leader added a blank (no-op) entry at index {index}. Raft allows this (§8), but \

@@ -226,7 +226,10 @@ impl Safety {
     /// state, is still running, and is due for an inspection.
     pub(super) fn inspect_if_due(&self, incarnation: Incarnation, inspector: &Inspector) {
         let state_if_due = self.with_checkers(|checkers| {
-            checkers.lives(incarnation).then(|| checkers.state_if_inspection_is_due(incarnation.server)).flatten()
+            checkers
+                .lives(incarnation)
+                .then(|| checkers.state_if_inspection_is_due(incarnation.server))
+                .flatten()
         });
         let Some(known_state) = state_if_due else { return };
         let inspection = self.inspections.begin(incarnation.server);
