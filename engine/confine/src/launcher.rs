@@ -53,8 +53,8 @@ pub fn confine_self(config_json: &str) {
 }
 
 /// Confines a process that a fork server created, and drops the permissions that only the fork
-/// server needs. Exits if that fails. The fork server must have called [`confine_self`] before. That call
-/// must use the same configuration as `config_json`, except for [the fork server's
+/// server needs. Exits if that fails. The fork server must have called [`confine_self`] before.
+/// That call must use the same configuration as `config_json`, except for [the fork server's
 /// rules](crate::Rules::for_fork_server).
 pub fn confine_fork(config_json: &str) {
     let config = parse_config(config_json.as_bytes());
@@ -63,10 +63,10 @@ pub fn confine_fork(config_json: &str) {
     }
 }
 
-/// Confines a fork server like [`confine_self`], and also forbids child processes. The forked processes
-/// then only need to apply resource limits, which is faster than full confinement. The fork server
-/// can still start a process as its own sibling (`CLONE_PARENT`), which the standard library does
-/// not support.
+/// Confines a fork server like [`confine_self`], and also forbids child processes. The forked
+/// processes then only need to apply resource limits, which is faster than full confinement. The
+/// fork server can still start a process as its own sibling (`CLONE_PARENT`), which the standard
+/// library does not support.
 pub fn confine_self_and_forks(config_json: &str) {
     confine_self(config_json);
     let config = parse_config(config_json.as_bytes());

@@ -116,8 +116,8 @@ impl Rules {
     }
 
     /// Returns the rules for a fork server that [confines its forks in
-    /// advance](crate::confine_self_and_forks). Unlike with [`for_fork_server`](Self::for_fork_server), the
-    /// forks cannot read `/proc/self`.
+    /// advance](crate::confine_self_and_forks). Unlike with
+    /// [`for_fork_server`](Self::for_fork_server), the forks cannot read `/proc/self`.
     #[must_use]
     pub fn for_forks_without_proc_self(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
@@ -216,7 +216,8 @@ mod tests {
     #[test]
     fn rules_with_a_non_utf8_path_round_trip_through_json() {
         let non_utf8_path = PathBuf::from(OsString::from_vec(b"/caf\xe9/ \"\n".to_vec()));
-        let rules = Rules { write: vec![non_utf8_path], processes: true, ..Rules::for_system_programs() };
+        let rules =
+            Rules { write: vec![non_utf8_path], processes: true, ..Rules::for_system_programs() };
         let text = serde_json::to_string(&rules).unwrap();
         assert_eq!(serde_json::from_str::<Rules>(&text).unwrap(), rules);
     }

@@ -160,9 +160,9 @@ impl Sandbox {
             (Kind::Limits, Some(limits)),
             (Kind::CleanStart, Some(launcher_status)),
         ];
-        let protections = statuses.into_iter().filter_map(|(kind, status)| {
-            status.map(|status| Protection { kind, status: status })
-        });
+        let protections = statuses
+            .into_iter()
+            .filter_map(|(kind, status)| status.map(|status| Protection { kind, status }));
         protections.collect()
     }
 
@@ -278,8 +278,8 @@ impl Job {
     /// configuration to pass to that program. The configuration is `None` if programs are not
     /// confined.
     ///
-    /// The program starts unconfined, and must [apply](crate::confine_self) the configuration before it
-    /// does anything else. This is faster than starting a launcher.
+    /// The program starts unconfined, and must [apply](crate::confine_self) the configuration
+    /// before it does anything else. This is faster than starting a launcher.
     pub fn trusted_command(&self, program: &Path, rules: &Rules) -> (Command, Option<String>) {
         (with_env_and_folder(Command::new(program), rules), self.config_for_program(program, rules))
     }

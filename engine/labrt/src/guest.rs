@@ -47,7 +47,8 @@ pub struct Turn {
     /// If `true`, the guest advances its clock without the host while all its threads are waiting.
     /// If `false`, or after a call to [`speak`], the guest does so only for a short time.
     pub quiet: bool,
-    /// Whether external input has arrived. If so, the thread that waits in [`wait_for_input`] is woken.
+    /// Whether external input has arrived. If so, the thread that waits in [`wait_for_input`] is
+    /// woken.
     pub news: bool,
 }
 

@@ -2,7 +2,7 @@
 //! processes that share its clock.
 //!
 //! The host has one proxy thread for each guest. The proxy thread [waits](Notify) until the guest
-//! has input or needs to run. It [freezes the host](stand_still) while the guest runs, and then
+//! has input or needs to run. It [freezes the host](run_frozen) while the guest runs, and then
 //! calls [`pass`] to advance the clock by the time that the guest used.
 //!
 //! All times in this module are on the clock of the proxy thread's [machine](crate::machine). That

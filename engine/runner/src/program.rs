@@ -133,7 +133,11 @@ impl Program {
         let judge = self.judge.clone()?;
         // If the submission may have code that runs before `main`, let the launcher confine the
         // judge. That code would run before the judge could confine itself.
-        let judge = Judge { path: path.clone(), confines_itself: judge.confines_itself && !judge.anew, ..judge };
+        let judge = Judge {
+            path: path.clone(),
+            confines_itself: judge.confines_itself && !judge.anew,
+            ..judge
+        };
         Some(Self { path, judge: Some(judge), ..self.clone() })
     }
 

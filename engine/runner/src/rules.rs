@@ -128,7 +128,9 @@ fn limits_with_paths(
             .memory_bytes
             .map(|bytes| bytes.saturating_add(EXTRA_ADDRESS_BYTES)),
         processes: Some(match clock {
-            _ if program.program_folders.is_some() => PROCESSES + MAX_STARTED_PROGRAMS * cores() as u64,
+            _ if program.program_folders.is_some() => {
+                PROCESSES + MAX_STARTED_PROGRAMS * cores() as u64
+            }
             _ if allowance.processes => PROCESSES,
             Clock::Sim if allowance.nodes => PROCESSES,
             Clock::Sim => MAX_RUNTIME_THREADS,

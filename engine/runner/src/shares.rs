@@ -197,8 +197,8 @@ impl Holder<'_> {
     }
 
     /// Returns the total time during which this holder has had CPU shares. This excludes time spent
-    /// waiting for shares, time in which this process was suspended, and [refunded](ReservedShares::refund)
-    /// time.
+    /// waiting for shares, time in which this process was suspended, and
+    /// [refunded](ReservedShares::refund) time.
     pub fn used(&self) -> Duration {
         let state = self.pool.lock_state();
         let HolderUsage { held_since, used_time, refunded_time, .. } = &state.holders[&self.id];

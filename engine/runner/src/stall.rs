@@ -21,7 +21,8 @@ pub(crate) const MIN_SUSPENSION: Duration = MAX_HEARTBEAT_GAP.saturating_mul(2);
 /// submission can suspend or starve itself.
 pub const MAX_EXTENSION_FACTOR: u32 = 4;
 
-/// Returns the maximum time by which the time limit `limit` is extended. See [`MAX_EXTENSION_FACTOR`].
+/// Returns the maximum time by which the time limit `limit` is extended. See
+/// [`MAX_EXTENSION_FACTOR`].
 pub fn max_lost_time(limit: Duration) -> Duration {
     limit.saturating_mul(MAX_EXTENSION_FACTOR)
 }

@@ -250,7 +250,8 @@ fn background_processes_are_killed_after_the_run() {
 /// Runs `script` as a test that may start the programs in the folders `starts`. Returns the last
 /// line of its log.
 fn run_with_programs(script: &str, starts: Vec<PathBuf>) -> String {
-    let program = Program { program_folders: Some(starts), ..confined_shell(&format!("set -e; {script}")) };
+    let program =
+        Program { program_folders: Some(starts), ..confined_shell(&format!("set -e; {script}")) };
     let cancel = CancelToken::new().expect("a token");
     let result = run_once(&program, &request(Clock::Real), &allowance(true), &cancel);
     assert_eq!(result.exit, "status 0", "{result:?}");

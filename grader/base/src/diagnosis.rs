@@ -206,7 +206,8 @@ mod tests {
         assert_eq!((diagnosis.count(), diagnosis.has("E0425")), (error_count, true));
 
         let mut diagnosis = Diagnosis::default();
-        (0..MAX_ERRORS).for_each(|_| diagnosis.record_diagnostic(error_diagnostic("short", "short\n")));
+        (0..MAX_ERRORS)
+            .for_each(|_| diagnosis.record_diagnostic(error_diagnostic("short", "short\n")));
         assert!(diagnosis.is_enough().is_break());
     }
 

@@ -243,7 +243,9 @@ impl<'a> Grading<'a> {
         let contracts = simulated.filter_map(|suite| suite.needs.as_deref());
         let warning = lock_rules::warning(self.harness, contracts);
         notes.extend(warning.map(|text| Note::new(&text, Subject::Warning)));
-        if let (Clock::Sim, Err(reason)) = (environment.clock, runner::addresses::disable_randomization()) {
+        if let (Clock::Sim, Err(reason)) =
+            (environment.clock, runner::addresses::disable_randomization())
+        {
             let text = format!(
                 "{reason}. Two runs with the same seed may differ if the code hashes memory \
                  addresses"

@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn failure_lists_all_style_violations_up_to_the_limit() {
-        let failure = failure(&sample_findings(Rule::Lints, MAX_LISTED_FINDINGS), Rule::Lints).unwrap();
+        let failure =
+            failure(&sample_findings(Rule::Lints, MAX_LISTED_FINDINGS), Rule::Lints).unwrap();
         assert_eq!(failure.details.len(), MAX_LISTED_FINDINGS);
         assert_eq!(
             super::failure(&sample_findings(Rule::Lints, 1), Rule::Lints).unwrap().message,

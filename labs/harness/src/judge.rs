@@ -46,10 +46,17 @@ pub(crate) fn run(
     let path = std::env::current_exe()?;
     // The runner passes the locks of a `Judge` on to the run.
     let judge = |anew| {
-        setup.locks.clone().map(|locks| Judge { path: path.clone(), locks, anew, confines_itself: false })
+        setup.locks.clone().map(|locks| Judge {
+            path: path.clone(),
+            locks,
+            anew,
+            confines_itself: false,
+        })
     };
     let program = match node_program() {
-        None => Program { judge: judge(false), linked_judge: Some(path.clone()), ..Program::new(&path) },
+        None => {
+            Program { judge: judge(false), linked_judge: Some(path.clone()), ..Program::new(&path) }
+        }
         Some(_) if isolation == Isolation::None => {
             let message = "this build of the tests cannot run all servers in one process. To get a \
                            build that can, run `LAB_ISOLATION=none cargo test`";

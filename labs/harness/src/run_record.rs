@@ -118,7 +118,7 @@ impl FinishedRun<'_> {
             history: tally.history.clone(),
             log_focus: tally.log_focus.clone(),
             situations: tally.situations.clone(),
-            leads: tally.leads,
+            leads: tally.leads.clone(),
             wall_s: self.start.elapsed().as_secs_f64(),
             servers: tally.servers,
             rpcs: traffic(Network::total_count),

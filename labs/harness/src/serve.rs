@@ -98,8 +98,9 @@ fn fork_if_requested(harness: Harness) -> io::Result<bool> {
     let control = std::os::fd::OwnedFd::from(PrivateOutput::take()?.into_file()).into();
     let order = read_input_line()?;
     if !order.is_empty() {
-        let obey = if reuses_memory { confine::confine_self_and_forks } else { confine::confine_self };
-        obey(&String::from_utf8_lossy(&order));
+        let confine =
+            if reuses_memory { confine::confine_self_and_forks } else { confine::confine_self };
+        confine(&String::from_utf8_lossy(&order));
     }
     harden();
     labrt::host::prepare_thread(if reuses_memory { REUSED_HEAP_BYTES } else { HEAP_BYTES });

@@ -156,8 +156,8 @@ pub enum Output {
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
         /// The ID of the `Event::Call` that the sending thread is executing, if any. That call
-        /// cannot return before the reply arrives. The ID is [`CONSTRUCTOR_CALL`] while the object is being
-        /// constructed.
+        /// cannot return before the reply arrives. The ID is [`CONSTRUCTOR_CALL`] while the object
+        /// is being constructed.
         within: Option<u32>,
     },
     /// The node's reply to an `Event::Request` from a peer.

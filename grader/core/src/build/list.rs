@@ -133,7 +133,8 @@ fn query<T: DeserializeOwned>(
     let job = sandbox
         .job()
         .map_err(|error| machine::fault("cannot set up the sandbox for the test program", error))?;
-    let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::for_system_programs() });
+    let mut command =
+        job.command(program, &Rules { limits: LIMITS, ..Rules::for_system_programs() });
     let (mut response, mut first_error_line, mut last_error_line) = (String::new(), None, None);
     let budget = Some(Budget::for_submission(TIMEOUT, None));
     let end =

@@ -130,7 +130,8 @@ fn wait_for(deadline: Deadline, done: &Receiver<()>) -> bool {
 /// Returns `time_limit` plus the time in which the runs that use `cancel` were suspended or waited
 /// for a CPU. The extension is capped at a fixed multiple of `time_limit`.
 pub fn extended_limit(time_limit: Duration, cancel: &CancelToken) -> Duration {
-    time_limit.saturating_add(cancel.lost().min(time_limit.saturating_mul(stall::MAX_EXTENSION_FACTOR)))
+    time_limit
+        .saturating_add(cancel.lost().min(time_limit.saturating_mul(stall::MAX_EXTENSION_FACTOR)))
 }
 
 /// Returns whether the lost time exceeds the maximum extension of `time_limit`. The lost time is

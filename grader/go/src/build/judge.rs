@@ -141,7 +141,8 @@ impl GoBuilder<'_> {
             if outcome.is_ok {
                 return Ok(());
             }
-            let reason = CompileError::Errors(errors::parse(&outcome.errors)).summary_and_errors().0;
+            let reason =
+                CompileError::Errors(errors::parse(&outcome.errors)).summary_and_errors().0;
             Err(machine::fault(
                 "cannot build the program that `grader` uses to run Go tests",
                 reason,

@@ -99,7 +99,12 @@ impl GoBuilder<'_> {
         let data = if data.is_empty() { None } else { Some(place_file(zip)?) };
         let path = place_file(judge.join(PROGRAM))?;
         let program = Program {
-            judge: Some(Judge { path, locks: Locks::default(), anew: false, confines_itself: false }),
+            judge: Some(Judge {
+                path,
+                locks: Locks::default(),
+                anew: false,
+                confines_itself: false,
+            }),
             sources: data.iter().cloned().collect(),
             program_folders: lab.starts_programs.then(|| links.values().cloned().collect()),
             ..Program::confined(place_file(output_path(stage, lab, &lab.package))?, sandbox)
@@ -171,7 +176,8 @@ impl GoBuilder<'_> {
         let judge_file = place(&judge.join(PROGRAM), &self.base.sandbox)?;
         let path = judge_file.path().to_owned();
         let mut program = Program::confined(&path, &self.base.sandbox);
-        program.judge = Some(Judge { path, locks: Locks::default(), anew: false, confines_itself: false });
+        program.judge =
+            Some(Judge { path, locks: Locks::default(), anew: false, confines_itself: false });
         program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
         Ok((program, judge_file))
     }

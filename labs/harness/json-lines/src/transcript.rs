@@ -88,8 +88,9 @@ impl Lives {
         self.lock().cause.get_or_insert(cause);
     }
 
-    /// Returns the cause of the first failure of a server process. After [`check_by_replay`](Self::check_by_replay),
-    /// the result refers to the processes that the replay started.
+    /// Returns the cause of the first failure of a server process. After
+    /// [`check_by_replay`](Self::check_by_replay), the result refers to the processes that the
+    /// replay started.
     pub fn cause(&self) -> Option<Cause> {
         self.lock().cause
     }

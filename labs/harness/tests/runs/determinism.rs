@@ -52,7 +52,8 @@ fn same_seed_gives_the_same_run_in_two_processes() {
 
 fn forked_process_gives_the_same_run_as_a_new_process() {
     let path = std::env::current_exe().unwrap();
-    let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, confines_itself: true };
+    let judge =
+        Judge { path: path.clone(), locks: Locks::default(), anew: false, confines_itself: true };
     let program = Program { judge: Some(judge), ..Program::new(path) };
     let (allowance, cancel) = (Allowance::for_test(Clock::Sim, 60.0), CancelToken::new().unwrap());
     for _ in 0..3 {

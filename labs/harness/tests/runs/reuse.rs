@@ -97,7 +97,8 @@ pub(crate) fn fills_stacks(_: &Context) -> Result<(), Failure> {
 
 fn judge_program(fork_servers: ForkServers, obeys: bool) -> Program {
     let path = std::env::current_exe().unwrap();
-    let judge = Judge { path: path.clone(), locks: Locks::default(), anew: false, confines_itself: obeys };
+    let judge =
+        Judge { path: path.clone(), locks: Locks::default(), anew: false, confines_itself: obeys };
     Program { judge: Some(judge), fork_servers, ..Program::new(path) }
 }
 
@@ -117,7 +118,7 @@ fn fork_server_leaks_no_state_between_runs() {
     let reusing_program = judge_program(ForkServers::for_own_code(), true);
     let run_both_probes =
         |program| ["tiny/leaves-traces", "tiny/draws"].map(|test| hash_and_message(program, test));
-    // A judge that does not confine itself (`obeys` is false) is executed as a new process for each
+    // A judge that does not confine itself is executed as a new process for each
     // run.
     let executed_program = judge_program(ForkServers::default(), false);
     let fresh_results = run_both_probes(&executed_program);
