@@ -39,7 +39,7 @@ impl Scenario {
             let targets_votes = match lead {
                 Lead::ForgottenVote => true,
                 Lead::ForgottenTerm => timeline.rng.chance(50),
-                _ => false,
+                Lead::ForgottenEntry => false,
             };
             if targets_votes && options.faults.contains(&OptionalFault::Hold) {
                 storage::add_rival_candidates(&mut timeline, network.latency_ms)

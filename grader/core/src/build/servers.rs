@@ -173,9 +173,7 @@ pub(super) fn read_build_outputs(folder: &Path) -> Result<Files> {
     if folder.is_symlink() {
         return Err(Stop::does_not_build(format!("{} {}", folder.display(), Unreadable::Link)));
     }
-    let mut rules = work::Rules::default();
-    rules.takes = &|_| true;
-    Ok(Files::read(folder, rules))
+    Ok(Files::read(folder, work::Rules { takes: &|_| true, ..work::Rules::default() }))
 }
 
 /// Writes `files` to `folder`, and lets all users execute the program that the command `text`

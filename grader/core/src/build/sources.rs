@@ -166,7 +166,7 @@ fn collect_sources(
                 "the submission's source folder exceeds the limit of {MAX_FILES} files. Remove the \
                  files that you do not need"
             ),
-            _ => {
+            LeftOut::Unreadable(_) => {
                 skipped.push(refusal(&path, format!("the file {reason}")));
                 continue;
             }

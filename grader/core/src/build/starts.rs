@@ -181,7 +181,5 @@ fn read_matching_files(
     let is_included = |entry: &Entry| {
         entry.kind.is_dir() || has_extension(&entry.path) || also_include(&entry.path)
     };
-    let mut rules = work::Rules::default();
-    rules.takes = &is_included;
-    Files::read(folder, rules)
+    Files::read(folder, work::Rules { takes: &is_included, ..work::Rules::default() })
 }

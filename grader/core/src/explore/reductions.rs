@@ -222,8 +222,9 @@ mod tests {
     /// 3. the number of commands;
     /// 4. the number of conditions, such as message loss;
     /// 5. the number of partition group members, plus the number of targets such as `all` that can
-    /// be    simplified; 6. the end time in milliseconds; 7. the sum of the event times in
-    /// milliseconds.
+    ///    be simplified;
+    /// 6. the end time in milliseconds;
+    /// 7. the sum of the event times in milliseconds.
     fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
         let members = |event: &Event| match &event.action {
             Action::Partition(groups) => groups.iter().map(Vec::len).sum(),

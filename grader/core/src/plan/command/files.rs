@@ -68,9 +68,7 @@ impl ServerSpec {
             _ => false,
         };
         let is_included = |entry: &Entry| !is_clutter(entry) || is_needed(entry);
-        let mut rules = Rules::default();
-        rules.takes = &is_included;
-        Files::read(&self.folder, rules)
+        Files::read(&self.folder, Rules { takes: &is_included, ..Rules::default() })
     }
 
     /// Removes the binary files that the build created on the student's machine and will create

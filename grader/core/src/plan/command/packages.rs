@@ -56,9 +56,9 @@ impl ServerSpec {
             let is_included = |entry: &Entry| {
                 !is_clutter(entry) && (entry.depth() > 1 || module_name(entry) == name)
             };
-            let mut rules = Rules::default();
-            rules.takes = &is_included;
-            let package = Files::read(&packages_folder, rules).taken;
+            let package =
+                Files::read(&packages_folder, Rules { takes: &is_included, ..Rules::default() })
+                    .taken;
             let is_non_linux = |path: &PathBuf| {
                 NON_LINUX_SUFFIXES.iter().any(|suffix| path.to_string_lossy().ends_with(suffix))
             };
