@@ -171,9 +171,7 @@ fn read_needed_files(source: &Source) -> Files {
                 || rust_paths.contains(&*entry.relative)
                 || (is_go && !entry.is_hidden() && is_go_input())
         };
-        let mut rules = Rules::default();
-        rules.takes = &is_needed;
-        Files::read(root_folder(source), rules)
+        Files::read(root_folder(source), Rules { takes: &is_needed, ..Rules::default() })
     };
     let files = read(false);
     // A Go program can embed any file, and does not compile without that file.

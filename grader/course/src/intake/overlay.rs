@@ -250,8 +250,7 @@ pub(super) fn complete_go_lab(submission: &GoPackage, starter: &Starter) -> Opti
 /// Returns the files in `contents`, plus the Python packages that these files import from a virtual
 /// environment of `servers`. The rest of the virtual environment is not copied.
 fn with_venv_packages(contents: PackageFiles, servers: Option<&ServerSpec>) -> PackageFiles {
-    let mut files = Files::default();
-    files.taken = contents;
+    let mut files = Files { taken: contents, ..Files::default() };
     if let Some(servers) = servers {
         servers.add_venv_packages(&mut files);
     }
