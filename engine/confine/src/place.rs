@@ -20,7 +20,7 @@ use crate::{owner, walk};
 
 /// A program at a path that sandboxed jobs can access.
 #[derive(Debug)]
-pub struct Placed {
+pub struct PlacedProgram {
     path: PathBuf,
     /// The temporary folder that contains the link or copy of the program, if any. The folder is
     /// removed on drop.
@@ -31,7 +31,7 @@ pub struct Placed {
     _lock: Option<fs::File>,
 }
 
-impl Placed {
+impl PlacedProgram {
     /// Returns the path of the program.
     pub fn path(&self) -> &Path {
         &self.path
@@ -39,14 +39,12 @@ impl Placed {
 
     /// Keeps the file `lock` open until this value is dropped, so that the program is not deleted
     /// while it is in use.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_lock(self, lock: Option<fs::File>) -> Self {
         Self { _lock: lock, ..self }
     }
 
     /// Keeps `guard` until this value is dropped.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_guard(self, guard: Arc<()>) -> Self {
         Self { _guard: Some(guard), ..self }
@@ -170,7 +168,6 @@ pub(crate) fn find_public_temp() -> Option<PathBuf> {
 
 /// Returns the folders in which the current user's jobs may have temporary files, in order of
 /// preference. Only root needs more than one folder, because its jobs have other user IDs.
-#[doc(hidden)]
 pub fn temp_folders() -> Vec<PathBuf> {
     let public =
         ["/tmp", "/var/tmp"].map(PathBuf::from).into_iter().filter(|_| geteuid().is_root());
@@ -178,7 +175,6 @@ pub fn temp_folders() -> Vec<PathBuf> {
 }
 
 /// Returns whether the user ID `user` is the current user, or the user of one of its jobs.
-#[doc(hidden)]
 pub fn is_own_user(user: u32) -> bool {
     user == geteuid().as_raw() || (geteuid().is_root() && JOB_USER_IDS.contains(&user))
 }
@@ -223,14 +219,14 @@ mod tests {
     #[test]
     fn make_accessible_keeps_the_path_of_a_public_program() {
         let (temp, program) = create_program(0o755, 0o755);
-        assert_eq!(Placed::make_accessible(&program, temp.path()).unwrap().path(), program);
+        assert_eq!(PlacedProgram::make_accessible(&program, temp.path()).unwrap().path(), program);
     }
 
     #[test]
     fn make_accessible_gives_a_private_program_a_temporary_public_path() {
         for (folder_mode, mode) in [(0o700, 0o755), (0o755, 0o700)] {
             let (temp, program) = create_program(folder_mode, mode);
-            let placed = Placed::make_accessible(&program, temp.path()).unwrap();
+            let placed = PlacedProgram::make_accessible(&program, temp.path()).unwrap();
             assert_ne!(placed.path(), program);
             assert_eq!(placed.path().file_name(), program.file_name());
             assert!(is_accessible(placed.path()));

@@ -49,12 +49,11 @@ pub struct Protection {
     pub kind: Kind,
     /// The mechanism that enforces the protection, such as `landlock, ABI 7`, or the reason why the
     /// protection is not enforced.
-    pub standing: Result<String, NotInForce>,
+    pub status: Result<String, NotInForce>,
 }
 
 /// The reason why a protection is not enforced.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum NotInForce {
     /// The sandbox is disabled with [`Mode::Off`](crate::Mode::Off).
     #[error("the sandbox is disabled")]
@@ -68,10 +67,6 @@ pub enum NotInForce {
     /// The subprocess that tests the machine's sandbox features did not return a result.
     #[error("cannot detect whether this machine supports the protection: {0}")]
     Untested(String),
-    /// The operating system is not Linux. This reason never occurs, because the toolkit builds only
-    /// on Linux. The variant is part of the released interface.
-    #[error("only Linux is supported")]
-    OtherSystem,
     /// The kernel refused the protection. The string is the message of the [`Error`](crate::Error).
     #[error("{0}")]
     Refused(String),
@@ -98,6 +93,6 @@ pub enum NotInForce {
 impl Protection {
     /// Returns whether this protection is enforced.
     pub fn in_force(&self) -> bool {
-        self.standing.is_ok()
+        self.status.is_ok()
     }
 }

@@ -49,7 +49,8 @@ pub struct Turn {
     /// If `true`, the guest advances its clock without the host while all its threads are waiting.
     /// If `false`, or after a call to [`speak`], the guest does so only for a short time.
     pub quiet: bool,
-    /// Whether external input has arrived. If so, the thread that waits in [`hear`] is woken.
+    /// Whether external input has arrived. If so, the thread that waits in [`wait_for_input`] is
+    /// woken.
     pub news: bool,
 }
 
@@ -87,7 +88,6 @@ pub trait Host: Send {
 
     /// Receives a note that may explain a busy-waiting thread. The guest's statistics contain the
     /// note too, but the host may stop the guest before the guest returns its statistics.
-    #[doc(hidden)]
     fn note(&mut self, _note: Warning) {}
 }
 
@@ -129,7 +129,7 @@ pub fn run<T: Send + 'static>(
 /// Blocks until the host reports that external input has arrived. Only one thread of a guest may
 /// wait here at a time. Outside a simulation, this function returns immediately.
 #[track_caller]
-pub fn hear() {
+pub fn wait_for_input() {
     if let Runtime::Sim(sim) = context::runtime() {
         sim.wait_for_input(Location::caller());
     }

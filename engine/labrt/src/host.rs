@@ -2,7 +2,7 @@
 //! processes that share its clock.
 //!
 //! The host has one proxy thread for each guest. The proxy thread [waits](Notify) until the guest
-//! has input or needs to run. It [freezes the host](stand_still) while the guest runs, and then
+//! has input or needs to run. It [freezes the host](run_frozen) while the guest runs, and then
 //! calls [`pass`] to advance the clock by the time that the guest used.
 //!
 //! All times in this module are on the clock of the proxy thread's [machine](crate::machine). That
@@ -20,7 +20,7 @@
 //!         for_guest.wait(None);
 //!         host::go_last();
 //!         // At this point, a judge sends the input to the guest and reads the response.
-//!         let took = host::stand_still(|| Duration::from_secs(2));
+//!         let took = host::run_frozen(|| Duration::from_secs(2));
 //!         host::pass(took, Duration::ZERO);
 //!     });
 //!     mail.notify_one();
@@ -39,7 +39,6 @@ use crate::os::clocks;
 use crate::sim::task::Waiter;
 use crate::time::{Duration, to_nanos};
 
-#[doc(hidden)]
 pub use crate::os::debugger::show_to_debugger;
 
 /// Calls `start` to spawn a process for guest simulations. Afterwards, this thread [cannot read the
@@ -62,13 +61,11 @@ pub fn prepare_memory(threads: usize) {
 
 /// Reserves address space for the stacks of `threads` additional lab threads. Call this function
 /// after [`prepare_memory`].
-#[doc(hidden)]
 pub fn reserve_stacks(threads: usize) {
     crate::sim::coroutine::reserve_stacks(threads);
 }
 
 /// Makes the [reserved](reserve_stacks) stacks accessible, and returns their address range.
-#[doc(hidden)]
 pub fn open_reserved_stacks() -> Range<usize> {
     crate::sim::coroutine::open_reserved_stacks()
 }
@@ -76,7 +73,6 @@ pub fn open_reserved_stacks() -> Range<usize> {
 /// Preallocates the stack and heap for the OS thread that will run a simulation. Call this function
 /// after [`prepare_memory`]. The heap gets about `bytes` bytes. Do not ask for more than 3 MiB. The
 /// process is single-threaded again when this function returns.
-#[doc(hidden)]
 pub fn prepare_thread(bytes: usize) {
     crate::os::memory::prepare_thread(bytes);
 }
@@ -86,7 +82,7 @@ pub fn prepare_thread(bytes: usize) {
 ///
 /// Inside `work`, the standard library's clock, locks and sleep use the operating system. `work`
 /// must not call labrt. On the real clock, this function only calls `work`.
-pub fn stand_still<T>(work: impl FnOnce() -> T) -> T {
+pub fn run_frozen<T>(work: impl FnOnce() -> T) -> T {
     match context::runtime() {
         Runtime::Sim(sim) => sim.run_frozen(work),
         Runtime::Real => work(),

@@ -12,7 +12,7 @@
 //! | [`template`] | the template process, which forks a node for each incarnation |
 //! | [`spawner`] | the judge's handle to the template process |
 //! | [`output_reader`] | reads a node's reports and printed output in order |
-//! | `incarnation` | runs one incarnation of a server, in [`live`] |
+//! | `incarnation` | runs one incarnation of a server, in [`run_incarnation`] |
 //! | [`answer`] | converts RPC results between `labrpc` and the node protocol |
 //! | `prints` | copies printed lines into the trace |
 //! | `mailbox` | queues events from the judge and outputs for the judge |
@@ -28,7 +28,6 @@
 )]
 
 pub mod answer;
-#[doc(hidden)]
 pub mod debugger;
 mod incarnation;
 mod link;
@@ -36,7 +35,6 @@ pub mod log;
 mod mailbox;
 pub mod offer;
 pub mod output_reader;
-#[doc(hidden)]
 pub mod prints;
 pub mod private;
 pub mod program;
@@ -44,7 +42,7 @@ pub mod spawner;
 pub mod template;
 mod verdict;
 
-pub use incarnation::live;
+pub use incarnation::run_incarnation;
 pub use link::Pipes;
 pub use program::main;
 

@@ -77,7 +77,7 @@ impl CancelToken {
     /// still starting. Stopping a container, a service or a cluster job sends SIGTERM to all of its
     /// processes. The child may exit before this process handles the signal. After such a signal,
     /// this function therefore waits up to one second for the cancellation.
-    pub fn explains(&self, status: ExitStatus) -> bool {
+    pub fn is_cause_of_exit(&self, status: ExitStatus) -> bool {
         let shutdown_signals =
             [Signal::INT, Signal::QUIT, Signal::HUP, Signal::TERM].map(Signal::as_raw);
         if !status.signal().is_some_and(|signal| shutdown_signals.contains(&signal)) {
@@ -95,14 +95,13 @@ impl CancelToken {
     }
 
     /// Raises the [lost time](Self::lost) to `lost`, unless it is already higher.
-    #[doc(hidden)]
     pub fn raise_lost(&self, lost: Duration) {
         self.0.lost_ns.fetch_max(lost.as_nanos() as u64, Ordering::Relaxed);
     }
 
     /// Counts the run in the process `group` as active until the returned guard is dropped. Drop
     /// the guard before reaping the group's leader, because the kernel may then reuse the ID.
-    pub(crate) fn track_run(&self, group: Pid) -> TrackedRun<'_> {
+    pub fn track_run(&self, group: Pid) -> TrackedRun<'_> {
         self.0.active_runs().push(group);
         TrackedRun { token: &self.0, group }
     }
@@ -115,14 +114,14 @@ impl CancelToken {
 
 /// A guard that counts a run as active until the guard is dropped. The time that a run loses to the
 /// machine's load is divided by the number of active runs, and added to [`CancelToken::lost`].
-pub(crate) struct TrackedRun<'a> {
+pub struct TrackedRun<'a> {
     token: &'a Inner,
     group: Pid,
 }
 
 impl TrackedRun<'_> {
     /// Records time in which the run was suspended or waiting for a CPU.
-    pub(crate) fn add_lost_time(&self, lost: Duration) {
+    pub fn add_lost_time(&self, lost: Duration) {
         let part = lost / self.token.active_runs().len() as u32;
         self.token.lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
     }

@@ -1,5 +1,7 @@
 //! Defines the result of a run.
 
+use std::time::Duration;
+
 use protocol::mark::Mark;
 use protocol::{Cause, Clock, Failure, Record};
 
@@ -15,6 +17,15 @@ pub enum Ending {
     /// The run was cancelled before it finished. This outcome does not count for or against the
     /// submission.
     Cancelled,
+}
+
+/// The time that a run has used. It is known even if the run was killed or cancelled.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct UsedTime {
+    /// The CPU time of all processes of the run.
+    pub cpu: Duration,
+    /// The wall time, without the time in which the run was suspended or waited for a CPU.
+    pub net_wall: Duration,
 }
 
 /// The result of one run of a test.
@@ -34,18 +45,18 @@ pub struct RunResult {
     pub exit: String,
     /// Wall-clock duration of the run in seconds, including its setup and cleanup.
     pub wall_s: f64,
+    /// The CPU time and the net wall time of the run.
+    pub used: UsedTime,
     /// The log output of the run, which is read from the standard error of the run's process.
     pub log: Log,
     /// The HTML pages that the course's own tester wrote about a failure.
     pub pages: Vec<Vec<u8>>,
     /// The trace and the files of a failed run that started processes on the real clock.
-    #[doc(hidden)]
     pub evidence: Option<Box<Evidence>>,
 }
 
 impl RunResult {
     /// Creates the result of a run whose process was never started.
-    #[doc(hidden)]
     pub fn without_process(clock: Clock, ending: Ending) -> Self {
         Self {
             clock,
@@ -54,6 +65,7 @@ impl RunResult {
             record: None,
             exit: "never started".into(),
             wall_s: 0.0,
+            used: UsedTime::default(),
             log: Log::default(),
             pages: Vec::new(),
             evidence: None,
@@ -72,20 +84,17 @@ impl RunResult {
 
     /// Returns a fingerprint of the run's trace and failure. A replay uses it to check that it has
     /// reproduced this run.
-    #[doc(hidden)]
     pub fn mark(&self) -> Mark {
         Mark::of(self.record.as_ref().map(|record| &*record.trace_hash), self.failure())
     }
 
     /// Returns the failure that ended the run, if the test continued after a safety violation and
     /// then failed. In that case, the run's reported failure is the violation.
-    #[doc(hidden)]
     pub fn final_failure(&self) -> Option<&Failure> {
         self.record.as_ref()?.final_failure.as_deref()
     }
 
     /// Makes the [final failure](Self::final_failure) the reported failure, if the run has one.
-    #[doc(hidden)]
     pub fn report_final_failure(&mut self) {
         if let Some(record) = &mut self.record
             && let Some(failure) = record.final_failure.take()

@@ -28,18 +28,15 @@ mod tests;
 
 use std::fs::{self, File, TryLockError};
 use std::io;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
-use confine::walk;
 use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, Stop};
 use crate::signals::wait_for_lock;
 pub use programs::keep;
-#[doc(hidden)]
 pub use {
     checksums::{is_file_intact, record_checksum},
     health::{check_folder, storage_error},
@@ -81,7 +78,6 @@ static HAS_GROWN: AtomicBool = AtomicBool::new(false);
 
 /// Selects the cache of this process, and removes unused entries if its disk is nearly full. Only
 /// the first call has an effect.
-#[doc(hidden)]
 pub fn select(cache: Cache) {
     CACHE.get_or_init(|| {
         if cache.missing_disk_space() > 0 {
@@ -105,7 +101,6 @@ fn note_use() {
 
 /// Enforces the size limit after data was added to the cache. Measuring the cache takes time, so
 /// the work may be postponed until a later call or until [`close`].
-#[doc(hidden)]
 pub fn trim() {
     HAS_GROWN.store(true, Ordering::Relaxed);
     let Some((cache, next_trim)) = CACHE.get() else { return };
@@ -118,7 +113,6 @@ pub fn trim() {
 
 /// Enforces the size limit at the end of a command. Then unlocks the entries that the command has
 /// protected with [`hold_until_exit`].
-#[doc(hidden)]
 pub fn close() {
     if let Some((cache, _)) = CACHE.get().filter(|_| IS_USED.load(Ordering::Relaxed)) {
         enforce_limit(cache, true);
@@ -153,14 +147,12 @@ fn enforce_limit(cache: &Cache, waits: bool) {
 }
 
 /// Checks that the cache of this process is writable and has free space.
-#[doc(hidden)]
 pub fn check() -> Result<()> {
     CACHE.get().map_or(Ok(()), |(cache, _)| cache.check())
 }
 
 /// Returns the error for a failed step that writes to the cache. If the cache is full or read-only,
 /// the result names that cause. Otherwise the result is `stop`.
-#[doc(hidden)]
 pub fn explain(stop: Stop) -> Stop {
     let is_interrupt = stop.code > crate::exit::interrupted(0);
     if is_interrupt { stop } else { check().err().unwrap_or(stop) }
@@ -170,26 +162,4 @@ pub fn explain(stop: Stop) -> Stop {
 pub fn short_name(hash: Sha256) -> String {
     let digest = hash.finalize();
     format!("{:016x}", u64::from_be_bytes(std::array::from_fn(|index| digest[index])))
-}
-
-/// Marks a cache folder as recently used by updating its modification time. Errors are ignored,
-/// because the worst result is that the folder is removed early and created again.
-#[deprecated = "this does not protect the folder from removal, and `grader` no longer uses it"]
-pub fn touch(folder: &Path) {
-    let _ = holds::mark_used(folder);
-}
-
-/// Removes the folders in `cache_root` that have not been used for a week, including incomplete
-/// folders. Errors during removal are ignored.
-#[deprecated = "`grader` limits the size of its cache instead of the age of the folders"]
-pub fn prune(cache_root: &Path) {
-    const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);
-    for entry in walk::entries(cache_root) {
-        let last_used = entry.path.symlink_metadata().and_then(|metadata| metadata.modified());
-        let is_expired = last_used
-            .is_ok_and(|last_used| last_used.elapsed().is_ok_and(|age| age > MAX_UNUSED_AGE));
-        if is_expired {
-            let _ = fs::remove_dir_all(entry.path);
-        }
-    }
 }

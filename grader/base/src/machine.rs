@@ -146,19 +146,6 @@ pub fn advice(output: &str) -> Option<&'static str> {
     ADVICE_BY_PATTERN.iter().find(is_match).map(|(_, advice)| *advice)
 }
 
-/// Returns a machine error if a line in the `output` of a failed build reports that a thread could
-/// not be created. Ignores lines that contain a source location.
-#[deprecated = "this check is unreliable, because a submission can print the same error lines. Use \
-                `check_room` instead"]
-pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
-    let has_location =
-        |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
-    let is_thread_error =
-        |line: &&str| THREAD_ERROR_PATTERNS.iter().any(|pattern| line.contains(pattern));
-    let line = output.into_iter().filter(is_thread_error).find(|line| !has_location(line))?;
-    Some(fault("the build could not start a thread", protocol::harmless::line(line.trim())))
-}
-
 /// Creates an error that blames the machine. The message contains the `action` that failed, the
 /// `reason`, and advice if the problem is a known one.
 pub fn fault(action: impl Display, reason: impl Display) -> Stop {
@@ -171,7 +158,6 @@ pub fn fault(action: impl Display, reason: impl Display) -> Stop {
 
 /// Creates an error that blames the machine, because the `tool` of the Rust toolchain could not be
 /// run. The message contains the `reason` and advice.
-#[doc(hidden)]
 pub fn cannot_run_rust_tool(tool: &str, reason: impl Display) -> Stop {
     let reason = format!("{reason:#}");
     let advice = if reason.starts_with("Permission denied") {
@@ -192,7 +178,7 @@ pub fn check() -> Result<()> {
     crate::cache::check_restarts()?;
     REQUIRED_LIMITS.iter().try_for_each(RequiredLimit::check)?;
     check_threads(MIN_THREADS)?;
-    runner::leftovers::remove_abandoned();
+    crate::leftovers::remove_abandoned();
     check_folder(&std::env::temp_dir())
 }
 
@@ -293,7 +279,7 @@ fn check_threads(count: usize) -> Result<()> {
 ///
 /// # Errors
 /// Returns an error if a thread cannot be started.
-pub fn at_once<T: Send, R: Send>(
+pub fn map_on_threads<T: Send, R: Send>(
     items: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
 ) -> Result<Vec<R>> {

@@ -7,9 +7,9 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use crate::budget::{Budget, Overrun};
 use confine::children::{self, Registered};
 use crossbeam_channel::{Sender, after, bounded, never, select, tick};
-use runner::budget::{Budget, Overrun};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::signals::Interrupt;
@@ -82,7 +82,6 @@ pub fn run_with(
 
 /// Like [`run_with`], but enforces a resource `budget`. The inner error is the message for a
 /// process that used too much memory or disk space.
-#[doc(hidden)]
 pub fn run_within(
     command: &mut Command,
     stdin: Stdio,
@@ -116,7 +115,7 @@ pub fn run_within(
                 }
             },
             recv(exit_check) -> _ => match child.try_wait()? {
-                Some(status) if interrupt.cancel().explains(status) => {
+                Some(status) if interrupt.cancel().is_cause_of_exit(status) => {
                     return Ok(Ok(End::Interrupted));
                 }
                 Some(status) => return Ok(Ok(End::Exited(status))),

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use labkit::{Context, Tally};
+use labkit::Context;
+use labkit::context::Tally;
 use labrpc::Network;
 use labrt::waits::{explained, has_culprit};
 use labrt::world::{End, Outcome, Stats};
@@ -119,7 +120,7 @@ impl FinishedRun<'_> {
             history: tally.history.clone(),
             log_focus: tally.log_focus.clone(),
             situations: tally.situations.clone(),
-            leads: self.context.map_or_default(Context::leads),
+            leads: tally.leads.clone(),
             wall_s: self.start.elapsed().as_secs_f64(),
             servers: tally.servers,
             rpcs: traffic(Network::total_count),

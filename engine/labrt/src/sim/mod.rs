@@ -63,7 +63,7 @@ use crate::os::{self, Frames};
 use crate::time::to_nanos;
 use crate::trace::{self, Kind, Recorder};
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::waits::{self, Call};
+use crate::waits::{self, BlockingCall};
 use crate::world::{Config, EndReason};
 
 use coroutine::RESERVE_BYTES;
@@ -231,7 +231,7 @@ impl Sim {
 
     /// Sets the high-level call, such as an RPC, that the running thread is executing. Returns the
     /// previous call.
-    pub(crate) fn set_call(&self, call: Option<Call>) -> Option<Call> {
+    pub(crate) fn set_call(&self, call: Option<BlockingCall>) -> Option<BlockingCall> {
         let mut core = self.core.borrow_mut();
         if let Some(location) = call.and_then(|call| call.at) {
             core.watch_new_location(location);
@@ -269,12 +269,6 @@ impl Sim {
     /// members are included.
     pub(crate) fn threads(&self, group: Option<&Group>) -> Vec<waits::Thread> {
         self.core.borrow().threads(group)
-    }
-
-    /// Returns a one-line description of each thread in `group`, in order of creation.
-    pub(crate) fn describe_group(&self, group: &Group) -> Vec<String> {
-        let core = self.core.borrow();
-        core.live_tasks(Some(group)).map(|task| core.describe(task)).collect()
     }
 
     /// Returns the number of steps that all threads have taken so far.

@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use super::{Call, Object, Thread, Value};
+use super::{NodeCall, Object, Thread, Value};
 use crate::clue::Clue;
 use crate::probe::{Probe, ThreadStep};
 use crate::stall::{StallMode, StallReport};
@@ -35,10 +35,8 @@ pub struct Turn {
     /// The `Probe` of this run, if any. A probe is an instruction to change the run or to trace it
     /// in more detail. The judge converts the probe's times to the node's clock. That clock may
     /// drift, so the judge resends the probe in every turn.
-    #[doc(hidden)]
     pub probe: Option<Probe>,
     /// Specifies whether and where the node's threads stall.
-    #[doc(hidden)]
     pub stall_mode: StallMode,
 }
 
@@ -70,7 +68,7 @@ pub enum Event {
         /// The ID that matches this call with its result.
         id: u32,
         /// The operation that the node should perform.
-        call: Call,
+        call: NodeCall,
     },
     /// An RPC request from a peer. The node responds with an [`Output::Answer`] that has the same
     /// ID.
@@ -124,7 +122,7 @@ pub struct Start {
 }
 
 /// The placeholder call ID that a node uses while it is constructing its object.
-pub const MAKING: u32 = u32::MAX;
+pub const CONSTRUCTOR_CALL: u32 = u32::MAX;
 
 /// An action or result that a node reports to the judge.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -158,8 +156,8 @@ pub enum Output {
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
         /// The ID of the `Event::Call` that the sending thread is executing, if any. That call
-        /// cannot return before the reply arrives. The ID is [`MAKING`] while the object is being
-        /// constructed.
+        /// cannot return before the reply arrives. The ID is [`CONSTRUCTOR_CALL`] while the object
+        /// is being constructed.
         within: Option<u32>,
     },
     /// The node's reply to an `Event::Request` from a peer.
@@ -223,14 +221,11 @@ pub enum Output {
         body: Vec<u8>,
     },
     /// A thread step that was recorded for a `Probe::Watch`.
-    #[doc(hidden)]
     Step(ThreadStep),
     /// A mistake that the node observed, such as a call to an RPC method that does not exist. The
     /// mistake may explain a later failure.
-    #[doc(hidden)]
     Clue(Clue),
     /// A place that a thread has reached for the first time, or at which a thread has stalled.
-    #[doc(hidden)]
     Stall(StallReport),
 }
 

@@ -12,8 +12,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use confine::{Limits, Rules, Sandbox, children};
+use grader_base::budget::Budget;
 use protocol::{Catalogue, Offer, PROTOCOL, SuiteInfo, cut, harmless};
-use runner::budget::Budget;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -58,8 +58,7 @@ pub(super) fn query_harness(
     };
     let suites = trusted.suites.into_iter();
     let suites = suites.map(|suite| SuiteInfo { implemented: implements(&suite.id), ..suite });
-    let sources = trusted.sources;
-    Ok(Catalogue { suites: suites.collect(), sources, ..implemented })
+    Ok(Catalogue { suites: suites.collect(), ..implemented })
 }
 
 /// Returns the catalogue of `judge`, and marks the suites that the submission in `program`
@@ -134,7 +133,8 @@ fn query<T: DeserializeOwned>(
     let job = sandbox
         .job()
         .map_err(|error| machine::fault("cannot set up the sandbox for the test program", error))?;
-    let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::of_system() });
+    let mut command =
+        job.command(program, &Rules { limits: LIMITS, ..Rules::for_system_programs() });
     let (mut response, mut first_error_line, mut last_error_line) = (String::new(), None, None);
     let budget = Some(Budget::for_submission(TIMEOUT, None));
     let end =
@@ -192,5 +192,5 @@ fn query<T: DeserializeOwned>(
              Build both programs from the same version of the toolkit"
         )));
     }
-    harmless::from_json(response.as_bytes(), &["sources"]).map_err(parse_error)
+    harmless::from_json(response.as_bytes(), &[]).map_err(parse_error)
 }

@@ -173,9 +173,7 @@ pub(super) fn read_build_outputs(folder: &Path) -> Result<Files> {
     if folder.is_symlink() {
         return Err(Stop::does_not_build(format!("{} {}", folder.display(), Unreadable::Link)));
     }
-    let mut rules = work::Rules::default();
-    rules.takes = &|_| true;
-    Ok(Files::read(folder, rules))
+    Ok(Files::read(folder, work::Rules { takes: &|_| true, ..work::Rules::default() }))
 }
 
 /// Writes `files` to `folder`, and lets all users execute the program that the command `text`
@@ -281,7 +279,7 @@ pub fn isolation_warning(sandbox: &Sandbox) -> Option<String> {
     let needed = sandbox.protections().into_iter();
     let needed =
         needed.filter(|protection| matches!(protection.kind, Kind::Files | Kind::SystemCalls));
-    let missing = needed.filter_map(|Protection { kind, standing }| {
+    let missing = needed.filter_map(|Protection { kind, status: standing }| {
         Some(format!("the sandbox cannot restrict access to {kind} ({})", standing.err()?))
     });
     let missing: Vec<String> = missing.collect();

@@ -18,10 +18,10 @@ use std::process::Stdio;
 use confine::place::open_folder;
 use confine::walk::Entry;
 use confine::{Limits, Rules, children};
+use grader_base::budget::Budget;
 use grader_base::work::{self, Files};
 use protocol::{Clock, GREETING, NodeCommand};
 use runner::Program;
-use runner::budget::Budget;
 
 use super::builder::RustBuilder;
 use super::{Harness, conversation, servers};
@@ -151,9 +151,9 @@ impl StartupOptimizer<'_> {
         let output_folder = stage.path().join("made");
         fs::create_dir(&output_folder)
             .and_then(|()| initial_files.write(&output_folder))
-            .and_then(|()| job.give(&output_folder))
+            .and_then(|()| job.transfer_ownership(&output_folder))
             .ok()?;
-        let mut rules = Rules::of_server(&self.program.sources);
+        let mut rules = Rules::for_server(&self.program.sources);
         rules.write.push(output_folder.clone());
         let allowance = conversation::conversation_allowance();
         let limits = runner::limits(self.program, Clock::Sim, &allowance);
@@ -181,7 +181,5 @@ fn read_matching_files(
     let is_included = |entry: &Entry| {
         entry.kind.is_dir() || has_extension(&entry.path) || also_include(&entry.path)
     };
-    let mut rules = work::Rules::default();
-    rules.takes = &is_included;
-    Files::read(folder, rules)
+    Files::read(folder, work::Rules { takes: &is_included, ..work::Rules::default() })
 }

@@ -88,20 +88,17 @@ use std::io::{self, BufRead, Write};
 use std::rc::Rc;
 
 use activity::Activity;
-#[doc(hidden)]
 pub use dialect::Dialect;
 use event_log::EventLog;
 use groups::Groups;
 use operations::WholeValues;
 use participants::Participants;
-#[doc(hidden)]
 pub use played::Played;
 use protocol::{Failure, LogFocus, NotObserved, Warning, Watched};
 pub use record::{Class, Hook};
 use record::{OwnedRecord, Record, RecordKind, RecordReader};
 use sample::Sample;
 pub use stalls::Stalls;
-#[doc(hidden)]
 pub use standstill::Standstill;
 
 /// The results of the Raft checkers for one run.
@@ -117,7 +114,6 @@ pub struct Findings {
 /// The complete analysis of a recorded run, with the checkers' results, warnings and diagnostic
 /// data.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Review {
     /// The results of the Raft checkers.
     pub findings: Findings,
@@ -134,28 +130,21 @@ pub struct Review {
     /// trace was requested, or if the recording shows no wrong or missing answer.
     pub explanation: Vec<String>,
     /// The part of the log that contains the operations in `explanation`.
-    #[doc(hidden)]
     pub log_focus: Option<LogFocus>,
     /// The last change in the run, if the clients made no progress afterwards. `None` if no trace
     /// was requested, or if `explanation` is not empty.
-    #[doc(hidden)]
     pub standstill: Option<Standstill>,
     /// A line about the server with the largest Raft state, for a test that rejects that size.
-    #[doc(hidden)]
     pub largest_log: Option<String>,
     /// The history and statistics of the exploration scenario, if the run executed a scenario.
-    #[doc(hidden)]
     pub played: Played,
     /// The naming and numbering conventions that were used to parse the run's Raft messages.
-    #[doc(hidden)]
     pub dialect: Dialect,
 }
 
 /// Specifies where the `Dialect` (the submission's naming and numbering conventions) for parsing a
 /// run comes from.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Inference<'a> {
     /// Infer the conventions from this run, for use in this run only.
     OwnRun,
@@ -265,29 +254,13 @@ impl RunAnalyzer {
     }
 }
 
-/// Reads a run's `recording` and returns the results of the Raft checkers. If `trace` is given,
-/// also writes the run's trace to it. The trace is empty for a run without servers and clients.
+/// Reads a run's `recording` and analyses it. If `trace` is given, also writes the run's trace to
+/// it. The trace is empty for a run without servers and clients. `inference` specifies how the
+/// submission's `Dialect` is obtained.
 ///
 /// # Errors
 /// Returns an error if the trace cannot be written.
-pub fn read(recording: &mut dyn BufRead, trace: Option<&mut dyn Write>) -> io::Result<Findings> {
-    Ok(review(recording, trace)?.findings)
-}
-
-/// Like [`read`], but also returns warnings and diagnostic data.
-///
-/// # Errors
-/// Returns an error if the trace cannot be written.
-pub fn review(recording: &mut dyn BufRead, trace: Option<&mut dyn Write>) -> io::Result<Review> {
-    review_with(recording, trace, Inference::OwnRun)
-}
-
-/// Like [`review`], but `inference` specifies how the submission's `Dialect` is obtained.
-///
-/// # Errors
-/// Returns an error if the trace cannot be written.
-#[doc(hidden)]
-pub fn review_with(
+pub fn review(
     recording: &mut dyn BufRead,
     trace: Option<&mut dyn Write>,
     inference: Inference<'_>,

@@ -189,7 +189,6 @@ impl<'a> GoBuilder<'a> {
 
     /// Returns a builder whose compiler errors do not quote any test whose ID matches a pattern in
     /// `hidden_tests`.
-    #[doc(hidden)]
     #[must_use]
     pub fn hiding(self, hidden_tests: Vec<Regex>) -> Self {
         Self { hidden_tests, ..self }
@@ -443,7 +442,7 @@ fn unreadable_error(folder: &Path, error: &anyhow::Error) -> Stop {
 
 /// Returns the error for a submission in `folder` that does not compile.
 fn build_error(folder: &Path, compile_error: CompileError) -> Stop {
-    let (reason, details) = compile_error.told();
+    let (reason, details) = compile_error.summary_and_errors();
     let mistakes = match compile_error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),

@@ -88,8 +88,9 @@ impl Lives {
         self.lock().cause.get_or_insert(cause);
     }
 
-    /// Returns the cause of the first failure of a server process. After [`retell`](Self::retell),
-    /// the result refers to the processes that the replay started.
+    /// Returns the cause of the first failure of a server process. After
+    /// [`check_by_replay`](Self::check_by_replay), the result refers to the processes that the
+    /// replay started.
     pub fn cause(&self) -> Option<Cause> {
         self.lock().cause
     }
@@ -102,7 +103,6 @@ impl Lives {
 
     /// Returns a very short timer that has expired many times, or `None` if the run has no such
     /// timer.
-    #[doc(hidden)]
     pub fn short_timer(&self) -> Option<ShortTimer> {
         self.lock().short_timers.most_suspicious()
     }
@@ -189,7 +189,7 @@ impl Lives {
     /// `is_required` specifies whether the run's verdict depends on this check. If it is true, a
     /// transcript that was too large to record completely is also a failure. If it is false, the
     /// check gives up after a timeout.
-    pub fn retell(&self, command: &NodeCommand, is_required: bool) -> Option<Failure> {
+    pub fn check_by_replay(&self, command: &NodeCommand, is_required: bool) -> Option<Failure> {
         self.stop();
         let Transcript { incarnations, total_bytes, .. } = std::mem::take(&mut *self.lock());
         if is_required && total_bytes > MAX_TRANSCRIPT_BYTES {

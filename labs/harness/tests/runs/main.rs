@@ -32,9 +32,9 @@ fn main() -> ExitCode {
         return nodes::run_harness_or_node(&misbehavior);
     }
     if is_set(AS_HARNESS) || is_set(protocol::RUN_MARKER) {
-        return harness::main_of(fixtures::LABS, fixtures::submission);
+        return harness::main_for_toolkit_tests(fixtures::LABS, fixtures::submission);
     }
-    if let Err(reason) = runner::addresses::fix() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
         eprintln!("note: {reason}");
     }
     // Start the `nodes` tests first, because some of them wait for several seconds.

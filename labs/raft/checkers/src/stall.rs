@@ -20,7 +20,6 @@ const MAX_PROGRESS_DELAY: Duration = Duration::from_millis(1500);
 
 /// An ongoing lack of progress in a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stall {
     /// The elapsed time of the run when the cluster stopped making progress.
     pub since: Duration,
@@ -114,7 +113,6 @@ impl Checkers {
 
     /// Returns the latest leader, if it keeps sending heartbeats and has committed its whole log. A
     /// service that waits then does not wait for Raft's replication.
-    #[doc(hidden)]
     pub fn idle_leader(&self) -> Option<ServerId> {
         let (server, term) = self.latest_winner().filter(|_| self.sees_votes_and_entries())?;
         let leader = &self.leaders[&term];

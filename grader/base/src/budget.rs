@@ -8,15 +8,13 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use protocol::Clock;
+use runner::stall::{self, max_lost_time};
+use runner::usage::{Excess, UsageMeter, format_bytes};
+use runner::{Allowance, CancelToken};
 use rustix::process::Pid;
-
-use crate::stall::{self, max_lost_time};
-use crate::usage::{Excess, UsageMeter, format_bytes};
-use crate::{Allowance, CancelToken};
 
 /// The limit that a process group has exceeded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Overrun {
     /// The process group has exceeded its time limit.
     Time,

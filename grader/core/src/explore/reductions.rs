@@ -5,55 +5,18 @@
 //!
 //! The largest reductions come first. They remove servers, or half of the events at once (delta
 //! debugging, Zeller and Hildebrandt 2002). Later candidates remove single events or network
-//! conditions, simplify events, or shorten the gaps between events. Each candidate has a smaller
-//! [`size`], so the process terminates.
+//! conditions, simplify events, or shorten the gaps between events. Each candidate is smaller, as
+//! the tests measure with `size`, so the process terminates.
 
 use std::collections::BTreeSet;
 
-use crate::event::{Action, Event, Millis, Victim};
-use crate::{Network, Scenario};
-
-/// Returns a measure of the scenario's size, which every shrinking candidate reduces.
-///
-/// The tuple is compared lexicographically. Its elements are:
-///
-/// 1. the number of events;
-/// 2. the number of servers and clients;
-/// 3. the number of commands;
-/// 4. the number of conditions, such as message loss;
-/// 5. the number of partition group members, plus the number of targets such as `all` that can be
-///    simplified;
-/// 6. the end time in milliseconds;
-/// 7. the sum of the event times in milliseconds.
-pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
-    let members = |event: &Event| match &event.action {
-        Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
-        Action::Submit { to: Victim::All | Victim::Others, .. }
-        | Action::Crash(Victim::All | Victim::Others)
-        | Action::Restart(Victim::All | Victim::Others)
-        | Action::Disconnect(Victim::All | Victim::Others)
-        | Action::Call { client: Victim::Clients, .. } => 1,
-        _ => 0,
-    };
-    (
-        scenario.events.len(),
-        scenario.servers + scenario.clients,
-        scenario.commands(),
-        scenario.network.conditions()
-            + usize::from(scenario.apply_ms > 0)
-            + usize::from(scenario.snapshots > 0)
-            + usize::from(scenario.value_bytes > 0),
-        scenario.events.iter().map(members).sum(),
-        scenario.until.0,
-        scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
-    )
-}
+use scenario::{Action, Event, Millis, Network, Scenario, Victim};
 
 /// Truncates `scenario` just after the time `seen`, at which a failure was observed. Returns `None`
 /// if the scenario already ends by then.
 ///
 /// Later events cannot have caused the failure, so the same seed still fails at the same time.
-pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
+pub(super) fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
     let until = Millis(seen.0.saturating_add(1));
     if until >= scenario.until {
         return None;
@@ -67,7 +30,10 @@ pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
 ///
 /// `boldness` is the maximum number of consecutive events that are removed at once. A value of 0 is
 /// treated as 1.
-pub fn candidates(scenario: &Scenario, boldness: usize) -> impl Iterator<Item = Scenario> + '_ {
+pub(super) fn candidates(
+    scenario: &Scenario,
+    boldness: usize,
+) -> impl Iterator<Item = Scenario> + '_ {
     with_fewer_servers(scenario)
         .chain(without_events(scenario, boldness))
         .chain(with_fewer_conditions(scenario))
@@ -243,13 +209,55 @@ fn with_shorter_times(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '
 
 #[cfg(test)]
 mod tests {
+    use scenario::{OptionalFault, Options};
+
     use super::*;
-    use crate::Options;
+
+    /// Returns a measure of the scenario's size, which every shrinking candidate reduces.
+    ///
+    /// The tuple is compared lexicographically. Its elements are:
+    ///
+    /// 1. the number of events;
+    /// 2. the number of servers and clients;
+    /// 3. the number of commands;
+    /// 4. the number of conditions, such as message loss;
+    /// 5. the number of partition group members, plus the number of targets such as `all` that can
+    ///    be simplified;
+    /// 6. the end time in milliseconds;
+    /// 7. the sum of the event times in milliseconds.
+    fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
+        let members = |event: &Event| match &event.action {
+            Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
+            Action::Submit { to: Victim::All | Victim::Others, .. }
+            | Action::Crash(Victim::All | Victim::Others)
+            | Action::Restart(Victim::All | Victim::Others)
+            | Action::Disconnect(Victim::All | Victim::Others)
+            | Action::Call { client: Victim::Clients, .. } => 1,
+            _ => 0,
+        };
+        (
+            scenario.events.len(),
+            scenario.servers + scenario.clients,
+            scenario.commands(),
+            scenario.network.conditions()
+                + usize::from(scenario.apply_ms > 0)
+                + usize::from(scenario.snapshots > 0)
+                + usize::from(scenario.value_bytes > 0),
+            scenario.events.iter().map(members).sum(),
+            scenario.until.0,
+            scenario.events.iter().map(|event| u64::from(event.at.0)).sum(),
+        )
+    }
 
     #[test]
     fn every_shrink_candidate_is_a_smaller_valid_scenario() {
-        for seed in 0..40 {
-            let scenario = Scenario::draw(seed, &Options::test_variant(seed));
+        let faults = OptionalFault::ALL.into();
+        let all_faults = Options { faults, snapshots: true, ..Options::default() };
+        let with_clients =
+            Options { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all_faults.clone() };
+        let variants = [Options::default(), all_faults, with_clients];
+        for (seed, options) in (0..40).zip(variants.iter().cycle()) {
+            let scenario = Scenario::draw(seed, options);
             for candidate in candidates(&scenario, seed as usize) {
                 assert!(size(&candidate) < size(&scenario), "{candidate}\nof\n{scenario}");
                 assert_eq!(candidate.to_string().parse(), Ok(candidate));
