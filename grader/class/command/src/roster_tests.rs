@@ -1,28 +1,39 @@
-//! Tests reading a class with the grader's real rules for recognizing a submission. The tests use
-//! the public API of `classroom`, which uses the same readers as the command.
+//! Tests reading a class with the grader's real rules for recognizing a submission.
 
-#![allow(deprecated, reason = "the released interface must keep working")]
-
+use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use class_import_export::answers::Answers;
+use class_import_export::list::List;
+use class_import_export::member::Member;
+use class_import_export::roster::{NO_UPLOAD_MESSAGE, RosterReader};
+use class_late_work::time::Calendar;
+use class_ledger::hand_in::{Assumptions, HandInId};
+use class_ledger::ledger::Ledger;
+use grader_core::plan::submission::Source;
 
 use crate::exit::Result;
 use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, SubmissionKind};
 use crate::intake::starter::Starters;
+use crate::record::Recorder;
 use crate::simulation;
-use classroom::list::List;
-use classroom::roster::{Intake, Roster};
-use classroom::time::Calendar;
-use grader_core::plan::submission::Source;
-use std::path::Path;
 
-type Entry = classroom::entry::Entry<Source>;
+/// One package of a student, or a student without a package.
+#[derive(Debug, PartialEq)]
+struct Entry {
+    /// The student's ID, followed by the package's folder if the student has several packages.
+    id: String,
+    name: Option<String>,
+    columns: BTreeMap<String, String>,
+    /// The package, or the reason why there is no package.
+    package: Result<Source, String>,
+}
 
-/// A path that does not exist. Tests pass it as the grades folder.
-const NONEXISTENT_PATH: &str = "/nowhere";
 const SUBMISSION_MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
 
 fn create_class(files: &[(&str, &str)]) -> tempfile::TempDir {
@@ -33,6 +44,8 @@ fn create_class(files: &[(&str, &str)]) -> tempfile::TempDir {
     folder
 }
 
+/// Reads the class in `folder` and records it in a ledger, as the command does. `out` is the grades
+/// folder.
 fn read_entries(
     list: Option<&Path>,
     folder: &Path,
@@ -41,24 +54,59 @@ fn read_entries(
 ) -> Result<Vec<Entry>> {
     let finder =
         Finder { kind: lab.clone(), starters: Starters::default(), digests: Digests::default() };
-    let list = list.map(List::read).transpose()?;
-    let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
-    let intake = Intake::new(folder, out, finder, calendar, &[]);
-    Ok(Roster::read(&intake, list.as_ref())?.entries)
+    let mut recorder = Recorder::new(finder, out);
+    let reader = RosterReader {
+        path: folder,
+        out_folder: &recorder.out_folder,
+        course_paths: std::slice::from_ref(&recorder.out_folder),
+        finder: &recorder.finder,
+        workspace: &recorder.workspace,
+        pattern: None,
+        calendar: &Calendar { zone: jiff::tz::TimeZone::UTC, order: None },
+        answers: &Answers::default(),
+    };
+    let roster = reader.read(list.map(List::read).transpose()?.as_ref())?;
+    recorder.inboxes = roster.inboxes;
+    recorder.folder = roster.download.folder;
+    let mut ledger = Ledger::default();
+    recorder.record_download(&mut ledger)?;
+    Ok(roster.members.iter().flat_map(|member| entries_of(member, &recorder, &ledger)).collect())
 }
 
-fn read_folder(folder: &Path, out: &Path, lab: &SubmissionKind) -> Result<Vec<Entry>> {
-    read_entries(None, folder, out, lab)
+fn entries_of(member: &Member, recorder: &Recorder, ledger: &Ledger) -> Vec<Entry> {
+    let entry = |id, package| Entry {
+        id,
+        name: member.name.clone(),
+        columns: member.columns.clone(),
+        package,
+    };
+    let Some(hand_in) = ledger.present(&member.accounts).next() else {
+        return vec![entry(member.id.clone(), Err(NO_UPLOAD_MESSAGE.to_owned()))];
+    };
+    let hand_in_id = HandInId { account: member.accounts[0].clone(), key: hand_in.key() };
+    let entries = hand_in.works().map(|work| {
+        let load = || recorder.load_package(ledger, &hand_in_id, &Assumptions::new(), &work.digest);
+        let package = match work.why_missing() {
+            Some(reason) => Err(reason.to_owned()),
+            None => Ok(load().expect("a recorded package")),
+        };
+        let folder = work.folder.as_ref().map_or_default(|folder| format!("/{folder}"));
+        entry(member.id.clone() + &folder, package)
+    });
+    entries.collect()
+}
+
+fn read_folder(folder: &Path, lab: &SubmissionKind) -> Result<Vec<Entry>> {
+    read_entries(None, folder, create_class(&[]).path(), lab)
 }
 
 fn read_with_list(list: &Path, folder: &Path, lab: &SubmissionKind) -> Result<Vec<Entry>> {
-    read_entries(Some(list), folder, NONEXISTENT_PATH.as_ref(), lab)
+    read_entries(Some(list), folder, create_class(&[]).path(), lab)
 }
 
 fn ids_and_errors(folder: &Path) -> Vec<(String, Option<String>)> {
-    let entries =
-        read_folder(folder, NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any).expect("a class");
-    entries.into_iter().map(|entry| (entry.id, entry.package.err().map(|error| error.0))).collect()
+    let entries = read_folder(folder, &SubmissionKind::Any).expect("a class");
+    entries.into_iter().map(|entry| (entry.id, entry.package.err())).collect()
 }
 
 #[test]
@@ -93,7 +141,7 @@ fn rust_only_lab_ignores_the_server_command_in_node_toml() {
         ("bob/node.toml", "command = 'python3 raft.py'"),
     ]);
     let rust_flags_for = |lab: &SubmissionKind| {
-        let entries = read_folder(class.path(), NONEXISTENT_PATH.as_ref(), lab).expect("a class");
+        let entries = read_folder(class.path(), lab).expect("a class");
         let is_package = |entry: &Entry| matches!(entry.package, Ok(Source::Package(_)));
         entries.iter().map(is_package).collect::<Vec<_>>()
     };
@@ -235,13 +283,13 @@ fn folder_names_that_differ_only_in_invisible_characters_get_an_id_suffix() {
         ("grades/reports/ann/report.txt", ""),
     ]);
     let out = class.path().join("grades");
-    let entries = read_folder(class.path(), &out, &SubmissionKind::Any).expect("a class");
+    let entries = read_entries(None, class.path(), &out, &SubmissionKind::Any).expect("a class");
     let ids: Vec<String> = entries.into_iter().map(|entry| entry.id).collect();
     assert_eq!(ids.len(), 4, "{ids:?}");
     assert_eq!(ids.iter().filter(|id| id.contains(" #")).count(), 3, "{ids:?}");
     assert!(ids.contains(&".hidden".to_owned()), "{ids:?}");
     let error =
-        read_folder(class.path(), class.path(), &SubmissionKind::Any).expect_err("among them");
+        read_entries(None, class.path(), class.path(), &SubmissionKind::Any).expect_err("among them");
     assert!(error.message.ends_with("Choose a different folder with --out"), "{}", error.message);
 }
 
@@ -249,21 +297,21 @@ fn folder_names_that_differ_only_in_invisible_characters_get_an_id_suffix() {
 fn roster_reader_rejects_a_folder_that_does_not_contain_a_class() {
     let submission = create_class(&[("Cargo.toml", SUBMISSION_MANIFEST)]);
     assert!(
-        read_folder(submission.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
+        read_folder(submission.path(), &SubmissionKind::Any)
             .expect_err("one")
             .message
             .contains("is a single submission, not a whole class")
     );
     let empty = create_class(&[]);
     assert!(
-        read_folder(empty.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
+        read_folder(empty.path(), &SubmissionKind::Any)
             .expect_err("empty")
             .message
             .contains("there are no submissions in")
     );
     let missing_path = empty.path().join("gone");
     assert!(
-        read_folder(&missing_path, NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
+        read_folder(&missing_path, &SubmissionKind::Any)
             .expect_err("gone")
             .message
             .contains("cannot read the class's uploads")

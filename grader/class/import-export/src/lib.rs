@@ -24,8 +24,7 @@
 //! | [`roster`] | matches uploads with students |
 //! | [`export`] | writes grades and feedback for a platform |
 //!
-//! This crate is internal to the `grader` command and is not a public API. The crate `classroom`
-//! re-exports the items that were released.
+//! This crate is internal to the `grader` command and is not a public API.
 
 #![allow(
     clippy::disallowed_methods,

@@ -1,7 +1,7 @@
 //! Parses deadlines and submission times, and computes the late penalty.
 //!
 //! `grader class` uses this crate, and so does `grader run` when it runs as an autograder. The
-//! crate is internal, and `classroom` re-exports its released items.
+//! crate is internal to the `grader` command, and is not a public API.
 //!
 //! | module | purpose |
 //! | --- | --- |

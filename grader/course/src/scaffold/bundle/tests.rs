@@ -40,8 +40,7 @@ fn unpack_to_temp_dir() -> tempfile::TempDir {
 
 /// The paths that the embedded archive may contain. A new part of the workspace must be added
 /// to this list before it can be embedded.
-const ALLOWED_PATHS: [&str; 24] = [
-    "classroom",
+const ALLOWED_PATHS: [&str; 23] = [
     "docs",
     "engine",
     "grader",
@@ -147,7 +146,7 @@ fn new_package_cannot_have_the_name_of_a_bundled_crate() {
         .collect();
     assert!(crates.contains("harness"), "{crates:?}");
     // Packages may use these names, because only the `grader` command links these crates.
-    let free = ["classroom", "handin", "jepsen", "recording"];
+    let free = ["handin", "jepsen", "recording"];
     let is_free = |name: &str| {
         free.contains(&name) || name.starts_with("grader-") || name.starts_with("class-")
     };
