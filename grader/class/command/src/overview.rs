@@ -42,6 +42,7 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
             ));
         }
         if !roster.unlisted.is_empty() {
+            let labels = Vec::from_iter(roster.unlisted.iter().map(|author| author.label.clone()));
             let treatment = if list.has_paths() {
                 "Their uploads are not graded"
             } else {
@@ -50,7 +51,7 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
             warnings.push(format!(
                 "these students have an upload, but are not in the list `{file}`: {}. {treatment}. \
                  If the students enrolled recently, download the list again",
-                join_names(&roster.unlisted)
+                join_names(&labels)
             ));
         }
     }

@@ -301,7 +301,7 @@ impl ClassPlan {
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
-            args.exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
+            args.exceptions.map(|file| Exceptions::read(&file, &calendar, due)).transpose()?;
         let earlier_labs = earlier_labs(args.earlier, settings);
         let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
         Ok(Self {

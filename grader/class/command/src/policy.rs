@@ -321,8 +321,7 @@ fn checked_exceptions(
     } else {
         members.iter().chain(without_row).cloned().collect()
     };
-    let exceptions = plan.exceptions.by_id(&students, &ids)?;
-    let extras = plan.exceptions.extras_by_id(&students, &ids)?;
+    let (exceptions, extras) = plan.exceptions.by_id(&students, &ids)?;
     if plan.grace_days.is_none() && extras.values().any(|extras| extras.grace_days > Some(0)) {
         return Err(Stop::usage(
             "the exceptions file gives extra grace days, but the class has no grace days. Set \

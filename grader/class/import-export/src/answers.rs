@@ -74,7 +74,6 @@ type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 /// The state of a combined question. If the same question applies to many students, the instructor
 /// sees one combined question instead of one question for each student.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Shared {
     /// The chosen answer to each per-student question, or `None` if that question is still open.
     pub choices: Vec<Option<String>>,
@@ -200,7 +199,6 @@ impl Answers {
     /// Returns `question` with a new ID, which is a hash of the original ID and the strings in
     /// `facts`. Version 1.0 of the grader stored its answer under the original ID. Such an answer
     /// still applies, and is stored again under the new ID.
-    #[doc(hidden)]
     pub fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
         let former_id = question.id.clone();
         let question = Question { id: id_of(&[&[&*former_id], facts].concat()), ..question };
@@ -298,7 +296,6 @@ impl Answers {
 
     /// Marks `question` as irrelevant. An `--answer` argument for the question is then ignored
     /// instead of being reported as an error.
-    #[doc(hidden)]
     pub fn waive(&self, question: &Question) {
         let mut log = self.lock_log();
         let former_ids = log.former_ids.remove(&question.id).unwrap_or_default();
@@ -342,7 +339,6 @@ impl Answers {
 
     /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
     /// questions and returns `None`.
-    #[doc(hidden)]
     pub fn settle(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
         let choice = self.choice(&question);
         if choice.is_none() && !open.contains(&question) {
@@ -366,7 +362,6 @@ impl Answers {
 
     /// Returns the questions that offered several answers, and that `--answer all=accept` has
     /// answered. Each question has the ID under which the instructor saw it, and appears once.
-    #[doc(hidden)]
     pub fn chosen_by_default(&self) -> Vec<Question> {
         let log = self.lock_log();
         let mut by_id = BTreeMap::new();

@@ -7,7 +7,6 @@
 //! gives the name of their group's upload. An unknown column is rejected if it looks as if it
 //! should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -16,7 +15,7 @@ use jiff::ZonedDateTime;
 use protocol::{cut, harmless};
 
 use crate::lookup::{Name, NameIndex, key, participant_number};
-use crate::member::{AsMember, Member};
+use crate::member::Member;
 use crate::table::column::{self, Column};
 use crate::table::{Points, Row, Table};
 use crate::{Error, Result, names};
@@ -50,10 +49,9 @@ struct ExceptionLine {
     extras: Extras,
 }
 
-/// The values in a student's line that are not in [`Exception`], because adding a field to that
-/// public struct would be a breaking change.
+/// The values in a line that always apply to the whole student. In contrast, an [`Exception`] may
+/// apply to only one of the student's packages.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Extras {
     /// Additional days by which the student may be late without a penalty.
     pub grace_days: Option<u64>,
@@ -78,18 +76,12 @@ const GRADE_KEYWORDS: [&str; 9] =
     ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
 
 impl Exceptions {
-    /// Reads the table of exceptions in `file`.
+    /// Reads the table of exceptions in `file`. `due` is the deadline of the class, which is needed
+    /// to resolve relative extensions such as `+2 days`.
     ///
     /// # Errors
     /// Returns a one-line message with the file, the line number and the problem.
-    pub fn read(file: &Path, calendar: &Calendar) -> Result<Self> {
-        Self::read_for(file, calendar, None)
-    }
-
-    /// Reads the exceptions like [`read`](Self::read). `due` is the deadline of the class, which is
-    /// needed to resolve relative extensions such as `+2 days`.
-    #[doc(hidden)]
-    pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&ZonedDateTime>) -> Result<Self> {
+    pub fn read(file: &Path, calendar: &Calendar, due: Option<&ZonedDateTime>) -> Result<Self> {
         let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
         let file_name = file.display();
         let result =
@@ -181,54 +173,40 @@ impl Exceptions {
         Ok(Self { file: PathBuf::new(), lines, has_hand_graded_column, remarks })
     }
 
-    /// Matches each line of the table with the students in `entries`. Returns the exceptions, keyed
-    /// by the ID of the student or submission. `ids` contains the IDs of all rows of the grade
-    /// summary, including rows that are not in `entries`.
+    /// Matches each line of the table with the students in `members`. Returns the exceptions and
+    /// the other values of the lines, both keyed by the ID of the student or submission. `ids`
+    /// contains the IDs of all rows of the grade summary, including rows that are not in `members`.
     ///
     /// # Errors
     /// Fails if a line matches no student, is ambiguous, or matches a student who already has an
     /// exception. Also fails if two cells of a line refer to different students.
-    pub fn by_id<S>(
-        &self,
-        entries: &[impl AsMember<S>],
-        ids: &[String],
-    ) -> Result<BTreeMap<String, Exception>> {
-        let lines = self.lines_by_id(entries, ids)?.into_iter();
-        Ok(lines.map(|(id, line)| (id, line.exception.clone())).collect())
-    }
-
-    /// Returns each student's extra grace days and hand-graded points. The keys of the result and
-    /// the possible errors are the same as for [`by_id`](Self::by_id).
-    #[doc(hidden)]
-    pub fn extras_by_id(
+    pub fn by_id(
         &self,
         members: &[Member],
         ids: &[String],
-    ) -> Result<BTreeMap<String, Extras>> {
-        if self.lines.iter().all(|line| line.extras == Extras::default()) {
-            return Ok(BTreeMap::new());
-        }
-        let lines = self.lines_by_id(members, ids)?.into_iter();
-        Ok(lines.map(|(id, line)| (id, line.extras)).collect())
+    ) -> Result<(BTreeMap<String, Exception>, BTreeMap<String, Extras>)> {
+        let lines = self.lines_by_id(members, ids)?;
+        let exceptions = lines.iter().map(|(id, line)| (id.clone(), line.exception.clone()));
+        let with_extras = lines.iter().filter(|(_, line)| line.extras != Extras::default());
+        let extras = with_extras.map(|(id, line)| (id.clone(), line.extras));
+        Ok((exceptions.collect(), extras.collect()))
     }
 
     /// Returns whether the table has a column for hand-graded points, even an empty one.
-    #[doc(hidden)]
     pub fn has_hand_graded_column(&self) -> bool {
         self.has_hand_graded_column
     }
 
-    fn lines_by_id<S>(
+    fn lines_by_id(
         &self,
-        entries: &[impl AsMember<S>],
+        members: &[Member],
         ids: &[String],
     ) -> Result<BTreeMap<String, &ExceptionLine>> {
         let mut exceptions = BTreeMap::new();
         if self.lines.is_empty() {
             return Ok(exceptions);
         }
-        let members: Vec<Cow<'_, Member>> = entries.iter().map(AsMember::as_member).collect();
-        let students = StudentIndex::new(&members, ids);
+        let students = StudentIndex::new(members, ids);
         for line in &self.lines {
             for student in students.resolve_line(line)? {
                 if exceptions.insert(student.to_owned(), line).is_some() {
@@ -254,7 +232,7 @@ impl ExceptionLine {
 
 /// An index that finds the students of a class by ID, login, email address or name.
 struct StudentIndex<'a> {
-    entries: &'a [Cow<'a, Member>],
+    entries: &'a [Member],
     /// The IDs of all rows of the grade summary, including rows that are missing from `entries`.
     row_ids: &'a [String],
     /// Maps every ID, alias and name of a student to the student's position in `entries`.
@@ -265,7 +243,7 @@ struct StudentIndex<'a> {
 }
 
 impl<'a> StudentIndex<'a> {
-    fn new(entries: &'a [Cow<'a, Member>], row_ids: &'a [String]) -> Self {
+    fn new(entries: &'a [Member], row_ids: &'a [String]) -> Self {
         let mut by_any_identifier = NameIndex::default();
         for (index, entry) in entries.iter().enumerate() {
             let aliases = entry.aliases.iter().cloned().chain([key(&entry.id)]);

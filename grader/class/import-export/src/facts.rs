@@ -96,7 +96,6 @@ pub struct Leaver {
 impl Facts {
     /// Forgets which uploads the past exports were for. The next export then does not ask whether
     /// the uploads belong to another assignment.
-    #[doc(hidden)]
     pub fn forget_exported_uploads(&mut self) {
         let histories = self.contents.exports.values_mut().flat_map(BTreeMap::values_mut);
         histories.for_each(|history| history.uploads.clear());
@@ -144,12 +143,6 @@ impl Facts {
         {
             new_digest.clone_into(digest);
         }
-    }
-
-    /// Returns `true` if `facts.json` records no upload, for example because version 1.0 of the
-    /// grader graded the class.
-    pub fn is_new(&self) -> bool {
-        self.on_disk.uploads.is_empty()
     }
 
     /// Returns the stored digests that earlier versions of the grader computed for the submissions.

@@ -64,19 +64,12 @@ impl List {
         Ok(list)
     }
 
-    /// Returns the student list that an earlier invocation stored in the summary in the output
-    /// folder `out`. Returns `None` unless there is a stored list and it came from a course
+    /// Returns the student list that an earlier invocation stored in `summary`, the summary in the
+    /// output folder `out`. Returns `None` unless there is a stored list and it came from a course
     /// platform.
     ///
     /// The instructor may export the grades later without passing the list again. The stored list
     /// ensures that students are then matched with uploads in the same way as before.
-    pub fn remembered(out: &Path) -> Option<Self> {
-        Self::of_summary(&Class::read(out).ok()?, out)
-    }
-
-    /// Returns the stored student list like [`remembered`](Self::remembered), but takes a `summary`
-    /// that has already been read.
-    #[doc(hidden)]
     pub fn of_summary(summary: &Class, out: &Path) -> Option<Self> {
         let is_platform_list = |list: &StoredList| {
             platforms::importers().iter().any(|importer| (importer.recognizes_list)(list))

@@ -1,7 +1,6 @@
 //! Represents one student of a class, with all IDs and names from the download and the student
 //! list.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
@@ -37,18 +36,4 @@ pub struct Member {
     pub upload_paths: Vec<PathBuf>,
     /// The unanswered questions for the instructor about which student an upload belongs to.
     pub questions: Vec<Question>,
-}
-
-/// A type that can be converted to a `Member`, which represents a student.
-///
-/// The trait does not use the type parameter `S`. The parameter exists only so that the deprecated
-/// type `Entry<S>` in the `classroom` crate can implement this trait.
-pub trait AsMember<S = ()> {
-    fn as_member(&self) -> Cow<'_, Member>;
-}
-
-impl AsMember for Member {
-    fn as_member(&self) -> Cow<'_, Member> {
-        Cow::Borrowed(self)
-    }
 }

@@ -25,10 +25,6 @@ pub(crate) fn several_packages(count: usize) -> String {
     format!("It has {count} packages: which one counts?")
 }
 
-pub(crate) fn guess(guess: &str) -> String {
-    format!("{guess}: is that right?")
-}
-
 pub(crate) fn unreadable_upload(refusal_key: &str) -> String {
     format!("{refusal_key}: does the score stand? If not, unpack it yourself after --repair.")
 }

@@ -126,7 +126,6 @@ impl Upload {
     }
 
     /// Returns the state of the upload after each attempt, starting with the earliest attempt.
-    #[doc(hidden)]
     pub fn after_each_attempt(&self) -> Vec<Self> {
         let mut earlier_attempts: Vec<Attempt> = self.attempts().into_keys().collect();
         earlier_attempts.pop();
@@ -139,7 +138,6 @@ impl Upload {
     }
 
     /// Returns the names of the files in the last attempt of the upload.
-    #[doc(hidden)]
     pub fn last_names(&self) -> Vec<String> {
         self.attempts()
             .into_values()
@@ -152,7 +150,6 @@ impl Upload {
 
     /// Returns the highest file ID in the upload, if the platform numbers all files of a class in
     /// one sequence. Otherwise returns 0.
-    #[doc(hidden)]
     pub fn serial(&self) -> u64 {
         let numbered_parts = self.parts.iter().filter(|part| part.attempt.is_late.is_some());
         numbered_parts.map(|part| part.rank).max().unwrap_or(0)

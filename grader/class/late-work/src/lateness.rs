@@ -59,19 +59,16 @@ impl Late {
     }
 
     /// Returns whether a late submission can lose points under these rules.
-    #[doc(hidden)]
     pub fn has_cost(&self) -> bool {
         self.max_days.is_some() || self.penalty_per_day > 0.0
     }
 
     /// Returns the maximum number of late days that are accepted, or `None` if there is no limit.
-    #[doc(hidden)]
     pub fn max_days(&self) -> Option<u64> {
         self.max_days
     }
 
     /// Returns the fraction of its points that a submission loses if it is `days` days late.
-    #[doc(hidden)]
     pub fn off(&self, days: u64) -> f64 {
         if self.max_days.is_some_and(|max_days| days > max_days) {
             return 1.0;
@@ -80,7 +77,6 @@ impl Late {
     }
 
     /// Returns the penalty and its explanation for a submission that is `days` days late.
-    #[doc(hidden)]
     pub fn cost(&self, days: u64) -> Lateness {
         let off = self.off(days);
         let late_text = format!("submitted {} late", plural(days, "day"));

@@ -111,7 +111,6 @@ impl finder::Finder for Finder {
                 found: starters,
                 is_work: false,
                 notes: Vec::new(),
-                guesses: Vec::new(),
             };
         }
         let note = |starter: &Found<Source>| {
@@ -141,7 +140,7 @@ impl finder::Finder for Finder {
                     .into(),
             );
         }
-        Finds { found: others, is_work, notes, guesses: Vec::new() }
+        Finds { found: others, is_work, notes, }
     }
 
     fn digest(&self, source: &Source) -> String {
@@ -185,7 +184,6 @@ impl finder::Finder for Finder {
             found: self.search_with_backends(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
-            guesses: Vec::new(),
         }))
     }
 }

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use class_import_export::member::Member;
 use class_import_export::unpack::edits::{Edit, hashes};
-use class_import_export::unpack::workspace::UploadPlace;
 use class_ledger::decide::Decision;
 use class_ledger::grade::{Counted, Grade};
 use class_ledger::ledger::Ledger;
@@ -108,16 +107,6 @@ impl OriginalWork<'_> {
     /// Returns the folder that contains all files of the submission.
     fn root(&self) -> &Path {
         self.package.as_ref().map_or(self.counted.work.path.as_ref(), snapshot::root_folder)
-    }
-}
-
-impl UploadPlace for OriginalWork<'_> {
-    fn folder(&self) -> &Path {
-        self.counted.work.path.as_ref()
-    }
-
-    fn has_file(&self, key: &str) -> bool {
-        self.member.aliases.contains(key)
     }
 }
 
@@ -310,8 +299,10 @@ fn apply_loose_file_edits<'a>(
     edit: &'a Edit,
     context: &RepairContext<'_>,
 ) -> Option<(Files, Vec<&'a String>)> {
-    let is_from_upload =
-        |path: &&String| edit.is_of_upload(path.as_ref(), original, &context.recorder.workspace);
+    let (package, aliases) = (Path::new(&original.counted.work.path), &original.member.aliases);
+    let is_from_upload = |path: &&String| {
+        edit.is_of_upload(path.as_ref(), package, aliases, &context.recorder.workspace)
+    };
     let mut used_paths: Vec<&String> = edit.changed.iter().filter(is_from_upload).collect();
     used_paths.first()?;
     let mut files = Files::read(original.root(), Rules::default());

@@ -8,7 +8,6 @@ use reports::class::Question;
 
 use super::{ALL, AnswerRecord, Answers, name_of};
 
-#[doc(hidden)]
 impl Answers {
     /// Returns the instructor's stored answers, keyed by question ID. Omits the answers that choose
     /// which Git branch to grade, because those need further validation.

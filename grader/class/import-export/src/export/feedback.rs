@@ -41,7 +41,6 @@ const NOT_EXPORTED: &str = "the grade is left out of the export";
 
 /// The feedback files that accompany an export of grades.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Feedback {
     /// The content of the zip file with the feedback, or `None` if no student gets a feedback file.
     pub zip: Option<Vec<u8>>,

@@ -204,22 +204,6 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 best.location.name
             ));
         }
-        for guess in &best.finds.guesses {
-            let facts = format!("{guess} {}", best.digest(self.finder));
-            let doubt = Doubt::new(
-                Topic::Upload,
-                &[&self.upload_name, &facts],
-                &format!(
-                    "`grader` had to guess how to read the upload: {guess}. Is this guess correct?"
-                ),
-            )
-            .with_problem_key(&stored_keys::guess(guess));
-            self.answer_or_record(
-                doubt
-                    .with_possibility(Role::IfBetter)
-                    .with_accept("keep-score", "keep the current score"),
-            );
-        }
         Some(best.clone())
     }
 

@@ -6,7 +6,6 @@ pub use handin::{Found, Gradable, NoPackage};
 
 use crate::Result;
 use crate::unpack::workspace::Workspace;
-use handin::folders::files_below;
 
 /// The rules for finding submissions in folders.
 pub trait Finder: Sync {
@@ -25,41 +24,23 @@ pub trait Finder: Sync {
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
     /// Returns the digest that identifies the content of `package` in the records of the class.
-    fn digest(&self, package: &Self::Package) -> String {
-        Self::Package::digest(Ok(package))
-    }
+    fn digest(&self, package: &Self::Package) -> String;
 
     /// Returns the canonical paths of the source files of `package` that the tests run.
-    fn tested(&self, package: &Self::Package) -> Vec<PathBuf> {
-        files_below(package.path())
-    }
+    fn tested(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns the files of `package` in which the student wrote code, but which the course
     /// overwrites with its own files before testing. These files are not tested. The instructor
     /// also cannot choose to test them in place of another file.
-    #[doc(hidden)]
-    fn overwritten(&self, _package: &Self::Package) -> Vec<PathBuf> {
-        Vec::new()
-    }
+    fn overwritten(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns `true` if `file` in the folder `top` is a test, a tool or a library, and therefore
     /// not a solution.
-    fn is_auxiliary(&self, _file: &Path, _top: &Path) -> bool {
-        false
-    }
+    fn is_auxiliary(&self, file: &Path, top: &Path) -> bool;
 
     /// Returns `true` if `file` in the folder `top` is an unchanged file from the starter code that
     /// the course gave to the students.
-    fn is_given(&self, _file: &Path, _top: &Path) -> bool {
-        false
-    }
-
-    /// This method is never called, because [`tested`](Self::tested) gives more information. It
-    /// exists because finders written for version 1.0 implement it.
-    #[doc(hidden)]
-    fn has_single_files(&self, _folder: &Path, _finds: &Finds<Self::Package>) -> bool {
-        false
-    }
+    fn is_given(&self, file: &Path, top: &Path) -> bool;
 
     /// Builds a complete package for a student who uploaded only individual source files. The
     /// package is a copy of the course's starter code in `workspace`. The student's files from
@@ -85,10 +66,6 @@ pub struct Finds<S> {
     pub is_work: bool,
     /// Notes that tell the user which files were chosen and which were skipped.
     pub notes: Vec<String>,
-    /// A short description of each guess that the finder made. The instructor is asked to confirm
-    /// each guess, and the ID of that question includes a hash of the description. Rewording a
-    /// description therefore invalidates the stored answers.
-    pub guesses: Vec<String>,
 }
 
 impl<S> Finds<S> {
@@ -106,11 +83,4 @@ pub(crate) fn question_digest<F: Finder>(found: &Found<F::Package>, finder: &F) 
         Ok(package) => finder.digest(package),
         Err(_) => crate::unpack::content::hash(&found.path),
     }
-}
-
-/// Returns the digest of the package in `found`, or of the reason why there is no package. See
-/// [`Finder::digest`].
-pub fn digest_of<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {
-    let package = found.package.as_ref();
-    package.map_or_else(|reason| F::Package::digest(Err(reason)), |package| finder.digest(package))
 }

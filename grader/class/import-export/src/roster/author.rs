@@ -4,6 +4,14 @@ use crate::platform::{GroupIds, Identity, Platform};
 use crate::upload::{Person, Upload};
 use crate::{names, platforms, stored_keys};
 
+/// A student who uploaded something, but is not on the student list.
+#[derive(Clone, Debug)]
+pub struct Unlisted {
+    pub(crate) id: String,
+    /// The student's ID and name, for messages.
+    pub label: String,
+}
+
 /// An upload, paired with one of the students that the platform lists as its owners.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Author<'a> {
@@ -51,12 +59,9 @@ impl<'a> Author<'a> {
         name.map_or(id.clone(), |name| format!("{id} ({name})"))
     }
 
-    /// Returns `true` if `label` is the [`label`](Self::label) of an author with this `id`.
-    ///
-    /// This check is needed because `Roster::unlisted` contains only labels and no IDs. That field
-    /// is in the public API of the `classroom` crate, so it cannot change.
-    pub(crate) fn is_label_of(label: &str, id: &str) -> bool {
-        label == id || label.starts_with(&format!("{id} ("))
+    /// Describes the author as a student who is not on the student list.
+    pub(crate) fn to_unlisted(self) -> Unlisted {
+        Unlisted { id: self.id_and_name().0, label: self.label() }
     }
 
     /// Returns a string that identifies the author in saved files. Unlike the label, its format

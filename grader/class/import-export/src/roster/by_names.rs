@@ -77,7 +77,7 @@ pub(super) fn enrol_with_list(uploads: &[Upload], list: &List, answers: &Answers
     let matched = matches.matched_authors();
     for (index, author) in authors.iter().enumerate().filter(|(index, _)| !matched.contains(index))
     {
-        class.unlisted.push(author.label());
+        class.unlisted.push(author.to_unlisted());
         let member = class.author_member(author, author_questions[index].as_ref());
         class.members.push(member);
     }

@@ -164,7 +164,7 @@ fn add_unlisted(
 ) {
     let taken = matches.matched_authors();
     for (index, author) in authors.iter().enumerate().filter(|(index, _)| !taken.contains(index)) {
-        class.unlisted.push(author.label());
+        class.unlisted.push(author.to_unlisted());
         if let Some(question) = questions.get(index).and_then(Option::as_ref) {
             class.register_account(author.upload, Some(folder.to_owned()));
             let member = class.author_member(author, Some(question));

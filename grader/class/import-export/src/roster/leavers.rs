@@ -14,7 +14,6 @@ use std::path::Path;
 use class_ledger::ledger::Ledger;
 use reports::class::{Class, Row, Topic};
 
-use super::author::Author;
 use super::enrolment::Roster;
 use crate::answers::Answers;
 use crate::facts::{Facts, Leaver};
@@ -52,9 +51,9 @@ impl Facts {
         let mut dropped: Vec<String> = left.iter().map(label).collect();
         for member in roster.members.extract_if(.., is_left) {
             member.questions.iter().for_each(|question| answers.waive(question));
-            let is_this_member = |label: &mut String| Author::is_label_of(label, &member.id);
-            let uploads = roster.unlisted.extract_if(.., is_this_member);
-            dropped.extend(uploads.filter(|_| !left.contains_key(&member.id)));
+            let authors = roster.unlisted.extract_if(.., |author| author.id == member.id);
+            let labels = authors.map(|author| author.label);
+            dropped.extend(labels.filter(|_| !left.contains_key(&member.id)));
         }
         dropped
     }

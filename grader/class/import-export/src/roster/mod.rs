@@ -20,5 +20,6 @@ mod owners;
 mod queries;
 mod read;
 
+pub use author::Unlisted;
 pub use enrolment::{Inbox, NO_UPLOAD_MESSAGE, Roster};
 pub use read::{RosterReader, UNPACKED};

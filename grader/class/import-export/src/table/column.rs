@@ -77,8 +77,8 @@ const HEADINGS: [(Column, &str); 15] = [
 ];
 
 /// The standard heading of the column that gives a student more grace days (days by which work may
-/// be late without a penalty). [`Column`] has no variant for this column, because adding a variant
-/// to that public enum would be a breaking change.
+/// be late without a penalty). [`Column`] has no variant for this column, because its headings
+/// are recognized by a rule and not by a list.
 pub(crate) const EXTRA_GRACE_DAYS: &str = "extra-grace-days";
 
 /// Returns `true` if `heading` means [`EXTRA_GRACE_DAYS`]. A plain `grace days` is not accepted,
@@ -179,7 +179,6 @@ pub(crate) fn times_near(
 
 /// Parses a column of deadlines like [`times`]. A cell may also be an extension such as `+2 days`,
 /// which is added to the deadline of the class (`due`).
-#[doc(hidden)]
 pub fn deadlines(
     cells: &[(String, &str)],
     calendar: &Calendar,

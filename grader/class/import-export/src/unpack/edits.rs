@@ -36,7 +36,6 @@ type FileTime = (i64, i64);
 
 /// An unpacked folder that someone has edited.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Edit {
     /// The folder into which the files were unpacked. In the stored JSON, this path is relative to
     /// the workspace.

@@ -1,6 +1,7 @@
 //! Manages the folder into which archives and commits are unpacked. The folder is not deleted
 //! afterwards, because the replay commands in reports refer to it.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -40,13 +41,11 @@ impl Workspace {
 
     /// Creates the workspace of a class in `folder`. In this workspace, manual edits are saved
     /// before a folder is unpacked again.
-    #[doc(hidden)]
     pub fn of_class(folder: &Path) -> Self {
         Self { root: Some(files::absolute(folder)), ..Self::with_shared_toolkit(folder) }
     }
 
     /// Creates a workspace in `folder` that stores the toolkit's files only once.
-    #[doc(hidden)]
     pub fn with_shared_toolkit(folder: &Path) -> Self {
         Self { shared_files: Some(SharedFiles::new(&files::absolute(folder))), ..Self::new(folder) }
     }
@@ -209,39 +208,26 @@ impl Workspace {
     }
 }
 
-/// The information about a student's upload that is needed to match an [`Edit`] with the upload.
-///
-/// The type parameter `S` is unused, and exists only for backward compatibility. Callers of
-/// [`Edit::is_of_upload`] may still specify a type argument, which is the type parameter of `Entry`
-/// in the `classroom` crate.
-#[doc(hidden)]
-pub trait UploadPlace<S = ()> {
-    /// Returns the folder of the upload's package.
-    fn folder(&self) -> &Path;
-
-    /// Returns `true` if the upload has a file with the name `key`. File names are normalized with
-    /// [`lookup::key`] before they are compared.
-    fn has_file(&self, key: &str) -> bool;
-}
-
 impl Edit {
-    /// Returns `true` if the edited file `path` belongs to the upload that `entry` describes, and
-    /// that upload has not changed since the edit.
+    /// Returns `true` if the edited file `path` belongs to the upload of a student, and that upload
+    /// has not changed since the edit. `package` is the folder of the upload's package. `aliases`
+    /// contains the student's IDs and file names, normalized with [`lookup::key`].
     ///
     /// The edited folder may be one student's unpacked archive, or a whole unpacked download with
     /// the uploads of all students.
-    pub fn is_of_upload<S>(
+    pub fn is_of_upload(
         &self,
         path: &Path,
-        entry: &impl UploadPlace<S>,
+        package: &Path,
+        aliases: &BTreeSet<String>,
         workspace: &Workspace,
     ) -> bool {
         let parent = self.folder.parent().unwrap_or(&self.folder);
         if workspace.path().canonicalize().is_ok_and(|root| root != parent) {
-            return entry.folder().starts_with(parent) && self.began_as("".as_ref(), &self.folder);
+            return package.starts_with(parent) && self.began_as("".as_ref(), &self.folder);
         }
         path.iter().next().is_some_and(|item| {
-            entry.has_file(&lookup::key(&item.to_string_lossy()))
+            aliases.contains(&lookup::key(&item.to_string_lossy()))
                 && self.began_as(item.as_ref(), &self.folder.join(item))
         })
     }

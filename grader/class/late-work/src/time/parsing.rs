@@ -85,7 +85,6 @@ impl Moment {
     /// Parses `text` like `from_str`. If there is a `deadline`, also accepts a date without a year,
     /// such as `Sep 20`. The year is chosen so that the date is as close as possible to the
     /// deadline.
-    #[doc(hidden)]
     pub fn parse_near(text: &str, deadline: Option<Date>) -> Result<Self> {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let parse = |deadline| {
