@@ -21,16 +21,7 @@ pub trait Buildable {
     /// rejected, adds all of its files.
     fn hash(&self, hash: &mut Sha256);
 
-    /// Like [`hash`](Self::hash), but uses the algorithm of version 1.1. The grading records that
-    /// version 1.1 stored for a class identify submissions by this hash.
-    fn former_hash(&self, hash: &mut Sha256) {
-        self.hash(hash);
-    }
-
-    /// Returns whether the submission is rejected before it is compiled. For a rejected submission,
-    /// version 1.1 of the grader hashed the error message. So [`former_hash`](Self::former_hash)
-    /// cannot reproduce the hash that version 1.1 stored.
-    #[doc(hidden)]
+    /// Returns whether the submission is rejected before it is compiled.
     fn is_rejected(&self) -> bool {
         false
     }

@@ -28,10 +28,6 @@ impl Buildable for GoPackage {
         build::hash(self, hash);
     }
 
-    fn former_hash(&self, hash: &mut Sha256) {
-        build::former_hash(self, hash);
-    }
-
     fn is_rejected(&self) -> bool {
         build::is_rejected(self)
     }

@@ -11,7 +11,7 @@ use class_ledger::policy::Policy;
 use reports::class::Answer;
 use reports::replay;
 
-use crate::{terminal, upgrade};
+use crate::{old_classes, terminal};
 
 /// Warns about each choice between several answers that `--answer all=accept` has made. The
 /// provisional answer is not always the right one, for example after a list of teams was corrected.
@@ -51,7 +51,7 @@ pub(crate) fn record_answers(
             let is_new = match &doubt.branch_answer {
                 Some(offer) => {
                     let legacy_answer =
-                        || upgrade::former_branch_answer(grade, doubt, policy, answers, ledger);
+                        || old_classes::former_branch_answer(grade, doubt, policy, answers, ledger);
                     let chosen = chosen_line(doubt, offer, question_id, answers, legacy_answer);
                     chosen.is_some_and(|chosen| record_line(doubt, offer, chosen, answers, ledger))
                 }

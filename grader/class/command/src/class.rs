@@ -15,9 +15,7 @@ use class_ledger::hand_in::{HandIn, Source};
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
 
-use crate::copy_conversion::convert_and_save;
 use crate::exit::Result;
-use crate::intake::digests::Digests;
 use crate::intake::finder::Finder;
 use crate::intake::starter::Starters;
 use crate::journal::{JournalEntry, RecordedGrades};
@@ -25,9 +23,8 @@ use crate::plan::ClassPlan;
 use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
-use crate::upgrade::{self, Conversion};
 use crate::{
-    answers, canvas_files, checks, downloads, export, other_folders, policy, rulings, terminal,
+    answers, canvas_files, checks, downloads, export, old_classes, other_folders, policy, rulings, terminal,
 };
 
 /// A class whose downloaded submissions have been read and recorded in the ledger (the stored
@@ -73,7 +70,6 @@ impl LoadedClass {
     pub(crate) fn load(mut plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
         canvas_files::read(&mut plan)?;
         let mut state = ClassState::open(&plan)?;
-        downloads::upgrade_ledger(&plan, &mut state.ledger);
         let groups_question = canvas_files::restore_groups(&mut plan, &mut state);
         rulings::apply_to_downloads(&plan, &mut state.ledger)?;
         // A preview (`--no-run`) normally does not save the ledger. With `--take-over`, it must
@@ -83,10 +79,8 @@ impl LoadedClass {
             state.save(&plan.out_folder)?;
             plan.canvas_files.store(&plan.out_folder)?;
         }
-        let starters = Starters::new(plan.starter.as_deref())?;
-        let finder =
-            Finder { kind: plan.lab.clone(), starters, digests: Digests::new(&state.facts) };
-        let mut recorder = Recorder::new(finder, &plan.out_folder);
+        let finder = Finder::new(plan.lab.clone(), Starters::new(plan.starter.as_deref())?);
+        let mut recorder = Recorder::new(finder, &state.facts, &plan.out_folder);
         if check_all_edits {
             recorder.workspace.set_edits_aside()?;
         }
@@ -142,11 +136,13 @@ impl LoadedClass {
         tests: TestInfo<'_>,
     ) -> Result<DecidedClass> {
         let in_download = self.take_account_names();
-        self.match_earlier_grades(grades)?;
+        old_classes::convert_journal(&mut self, grades)?;
+        self.check_graded_are_present(grades)?;
         let repairs = Repairs::open(&self.plan)?;
         let download_doubt = OnceCell::new();
-        let decider = Decider { class: self, in_download, repairs, tests, download_doubt };
-        let mut class = decider.decide_and_upgrade(grades)?;
+        let mut decider = Decider { class: self, in_download, repairs, tests, download_doubt };
+        old_classes::convert_rows(&mut decider, grades)?;
+        let mut class = decider.decide(grades)?;
         if rulings::apply_to_hand_ins(&mut class)? {
             class.decide_again()?;
         }
@@ -165,29 +161,20 @@ impl LoadedClass {
         names.chain(self.recorder.inboxes.keys().cloned()).collect()
     }
 
-    /// Relates the current download to the `grades` of earlier invocations. Fails if too many of
-    /// the graded submissions are missing from the download.
-    fn match_earlier_grades(&mut self, grades: &mut RecordedGrades) -> Result<()> {
+    /// Fails if too many of the submissions in `grades` are missing from the current download.
+    fn check_graded_are_present(&self, grades: &RecordedGrades) -> Result<()> {
         let Self { plan, state, recorder, roster, .. } = self;
-        upgrade::convert_version_1_rows(grades, &recorder.out_folder)?;
-        upgrade::restore_former_ids(roster, recorder, &state.ledger, grades);
-        if !plan.accept_missing {
-            checks::check_graded_are_present(
-                &roster.members,
-                &state.ledger,
-                grades,
-                &recorder.out_folder,
-                plan,
-            )?;
+        if plan.accept_missing {
+            return Ok(());
         }
-        upgrade::take_over_removed_commits(plan, &roster.members, &mut state.ledger);
-        Ok(())
+        let out = &recorder.out_folder;
+        checks::check_graded_are_present(&roster.members, &state.ledger, grades, out, plan)
     }
 }
 
 /// Computes the first grades of an invocation.
-struct Decider<'a> {
-    class: LoadedClass,
+pub(crate) struct Decider<'a> {
+    pub(crate) class: LoadedClass,
     /// The names of the accounts in the current download.
     in_download: BTreeSet<String>,
     repairs: Repairs,
@@ -198,21 +185,9 @@ struct Decider<'a> {
 }
 
 impl Decider<'_> {
-    /// Computes the grades. A class from an earlier version is converted in steps. Each step needs
-    /// the rules or the grades, and changes the ledger, so the grades are then computed again.
-    fn decide_and_upgrade(mut self, grades: &mut RecordedGrades) -> Result<DecidedClass> {
-        let (mut policy, mut decision) = self.update_and_decide(grades)?;
-        if upgrade::is_needed(grades) {
-            let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
-            Conversion { plan, members: &roster.members, policy: &policy, recorder, state }
-                .convert(grades)?;
-            (policy, decision) = self.update_and_decide(grades)?;
-            let LoadedClass { plan, state, recorder, .. } = &mut self.class;
-            if recorder.finder.digests.legacy_write_time.is_some() {
-                upgrade::migrate_shared_answers(plan, &decision, state);
-                (policy, decision) = self.update_and_decide(grades)?;
-            }
-        }
+    /// Computes the grades, and returns the class with these grades.
+    fn decide(mut self, grades: &RecordedGrades) -> Result<DecidedClass> {
+        let (policy, decision) = self.update_and_decide(grades)?;
         let Self { class: LoadedClass { plan, state, recorder, roster, .. }, repairs, .. } = self;
         let plan = Arc::new(plan);
         Ok(DecidedClass { plan, state, recorder, roster, policy, decision, repairs })
@@ -220,7 +195,7 @@ impl Decider<'_> {
 
     /// Adds the owners of the accounts, the download, the test results and the repairs to the
     /// ledger. Returns the grading rules and the grades.
-    fn update_and_decide(&mut self, grades: &RecordedGrades) -> Result<(Policy, Decision)> {
+    pub(crate) fn update_and_decide(&mut self, grades: &RecordedGrades) -> Result<(Policy, Decision)> {
         let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
         let TestInfo { full_score, suites, can_run } = self.tests;
         policy::assign_accounts(roster, &self.in_download, &mut state.ledger, grades, plan);
@@ -309,13 +284,7 @@ impl DecidedClass {
     pub(crate) fn save(&mut self) -> Result<()> {
         let ClassState { ledger, facts, .. } = &mut self.state;
         if self.plan.is_preview {
-            // Record that the current grader version created this grades folder. Otherwise, the
-            // next invocation would conclude from the saved answers that version 1.1 created the
-            // folder. It would then compute different digests and question IDs.
-            if self.recorder.finder.digests.legacy_write_time.is_none() {
-                facts.mark_as_current_version()?;
-            }
-            return Ok(());
+            return self.recorder.old_digests.mark_new_class(facts);
         }
         facts.contents.uploads.clear();
         for grade in &self.decision.grades {
@@ -336,9 +305,9 @@ impl DecidedClass {
         if policy::is_roster_trusted(self.policy.groups_doubt.as_ref(), ledger) {
             ledger.confirm_groups(&self.policy.students, &self.decision.grades);
         }
-        facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
+        self.recorder.old_digests.add_to(facts);
         self.repairs.save(ledger)?;
-        convert_and_save(&self.recorder.copies, &mut self.state, &self.plan.out_folder)
+        old_classes::convert_and_save(&self.recorder.copies, &mut self.state, &self.plan.out_folder)
     }
 }
 

@@ -20,13 +20,12 @@ use grader_base::work::{File, Files, Rules};
 use grader_core::plan::submission::Source;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use xxhash_rust::xxh3::xxh3_128;
 
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, Links};
 use crate::folders::LEDGER_FOLDER;
 use crate::snapshot::{Snapshot, root_folder};
-use crate::terminal;
+use crate::{old_classes, terminal};
 
 /// The list of the files in one stored copy of a submission.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -36,10 +35,10 @@ pub(crate) struct Manifest {
     pub(crate) files: BTreeMap<String, (String, bool)>,
     /// The target of each symlink.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    links: BTreeMap<String, String>,
+    pub(crate) links: BTreeMap<String, String>,
     /// The package from which the copy was made. `None` if grader version 1.3 stored the copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    origin: Option<Origin>,
+    pub(crate) origin: Option<Origin>,
 }
 
 /// Describes the package from which a copy was made.
@@ -69,12 +68,6 @@ pub(crate) fn read_source_files(source: &Source, rules: Rules<'_>) -> Files {
         servers.add_venv_packages(&mut files);
     }
     files
-}
-
-/// Returns whether `name` looks like an XXH3 hash. Grader version 1.3 used these hashes as the
-/// names of the stored files.
-pub(crate) fn is_xxh3_name(name: &str) -> bool {
-    name.len() == 32 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 fn sha256_name(bytes: &[u8]) -> String {
@@ -173,12 +166,8 @@ impl CopyStore {
 
     pub(crate) fn read_manifest(&self, name: &str) -> Result<Manifest> {
         let bytes = self.read(name)?;
-        // A manifest of version 1.3 consists only of the map of files.
-        let manifest = if is_xxh3_name(name) {
-            serde_json::from_slice(&bytes).map(|files| Manifest { files, ..Manifest::default() })
-        } else {
-            serde_json::from_slice(&bytes)
-        };
+        let manifest = old_classes::parse_old_manifest(name, &bytes)
+            .unwrap_or_else(|| serde_json::from_slice(&bytes));
         let is_inside = |path: &String| {
             Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
         };
@@ -197,11 +186,7 @@ impl CopyStore {
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let bytes = files::bytes(&self.path(name), Rules::default().bytes, Links::Followed)
             .map_err(|error| self.read_error(name, &error.to_string()))?;
-        let hash = if is_xxh3_name(name) {
-            format!("{:032x}", xxh3_128(&bytes))
-        } else {
-            sha256_name(&bytes)
-        };
+        let hash = old_classes::old_hash(name, &bytes).unwrap_or_else(|| sha256_name(&bytes));
         if hash == name { Ok(bytes) } else { Err(self.read_error(name, "has been changed")) }
     }
 

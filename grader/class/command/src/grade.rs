@@ -18,7 +18,7 @@ use crate::exit::{Defect, Result, SETUP, Stop, WRITE_FAILED};
 use crate::journal::JournalEntry;
 use crate::plan::ClassPlan;
 use crate::progress::ActiveSubmissions;
-use crate::results::{self, JSON_REPORT, LOGS_FOLDER, TEXT_REPORT};
+use crate::results::{self, DETAILS_FILE, JSON_REPORT, LOGS_FOLDER};
 use crate::session::deadline::is_starved;
 use crate::session::event::Reporter;
 use crate::session::queue::RunOrder;
@@ -97,7 +97,7 @@ impl SubmissionGrader<'_> {
                     entry.row.notes =
                         stop.on_files.iter().map(|note| harmless::line(note)).collect();
                     entry.cause = Some(stop.message);
-                    (TEXT_REPORT, format!("\n\n{}", strip_str(&stop.details)))
+                    (DETAILS_FILE, strip_str(&stop.details).to_string())
                 }
             };
         fs::create_dir_all(&result_folder)

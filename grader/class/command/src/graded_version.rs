@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::class::DecidedClass;
 
-pub(crate) const PREFIX: &str = "Graded version: ";
+const PREFIX: &str = "Graded version: ";
 
 /// One line that names the graded upload or commit, and gives its time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

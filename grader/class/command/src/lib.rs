@@ -21,17 +21,16 @@
 //! | [`stored_keys`] | strings that graded classes contain, and that must never change |
 //! | [`folders`], [`lock`] | the layout of the grades folder, and its lock |
 //! | [`journal`] | the log of test results and of the rows written for each student |
-//! | [`snapshot`], [`copies`], [`restore`] | selects, stores and verifies copies of submissions |
-//! | [`former_rows`], [`results`] | the reports for rows that are gone, and for each result |
+//! | [`snapshot`], [`copies`] | selects and stores copies of submissions |
+//! | [`removed_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
 //! | [`canvas_files`] | Canvas's roster of groups, and its report on late assignments |
 //! | [`other_folders`] | recognizes a download that another grades folder has graded |
-//! | [`copy_conversion`] | converts the stored copies of version 1.3 |
-//! | [`record`] | records uploads and commits in the ledger |
+//! | [`record`], [`restore`] | records uploads and commits in the ledger, and restores copies |
 //! | [`earlier_rows`] | matches the students to their rows in an earlier lab |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
-//! | [`answers`], [`upgrade`] | applies answers, and converts classes of earlier versions |
+//! | [`answers`] | applies the instructor's answers |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
 //! | [`downloads`] | lists the downloads that were graded |
@@ -45,6 +44,9 @@
 //! | [`questions`], [`summary`], [`export`], [`feedback`] | output for the whole class |
 //! | [`withdrawal`], [`runs`] | withdraws invalid results, and runs the missing tests |
 //! | [`overview`], [`invocation`] | the steps of one invocation, in order |
+//!
+//! [`old_classes`] converts the classes that earlier versions stored. It is outside this order,
+//! because each module that reads stored data calls it.
 
 #![allow(
     clippy::disallowed_methods,
@@ -64,14 +66,13 @@ mod canvas_files;
 mod checks;
 pub mod class;
 mod copies;
-mod copy_conversion;
 mod downloads;
 mod earlier_rows;
 pub mod examiner;
 pub mod export;
 mod feedback;
 pub mod folders;
-mod former_rows;
+mod removed_rows;
 mod grace;
 mod grade;
 mod graded_version;
@@ -79,6 +80,7 @@ pub mod invocation;
 pub mod journal;
 pub mod lock;
 mod merge;
+mod old_classes;
 mod other_folders;
 mod overview;
 pub mod plan;
@@ -102,7 +104,6 @@ mod stored_keys;
 mod student_view;
 pub mod summary;
 pub mod term;
-mod upgrade;
 mod withdrawal;
 mod writer;
 

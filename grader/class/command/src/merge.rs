@@ -8,7 +8,7 @@ use crate::exit::Result;
 use crate::folders::ReportFolders;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
 use crate::results::{self, JSON_REPORT};
-use crate::{former_rows, publish, terminal};
+use crate::{removed_rows, publish, terminal};
 
 /// Imports the results of a shard (the part of a class that another machine has graded). Adds each
 /// result of `shard_grades` that is missing from `journal`, and copies its reports from the shard's
@@ -32,7 +32,7 @@ pub(crate) fn import_results(
         }
     };
     for entry in shard_grades.rows() {
-        let from = former_rows::locate(folder, &entry.row.id);
+        let from = removed_rows::locate(folder, &entry.row.id);
         if is_new(entry, &journal.grades) && is_report_readable(entry, &from) {
             publish::archive_and_clear(&entry.row.id, &journal.grades, folders)?;
             results::copy(&from, &folders.submission_folder(&entry.row.id))?;

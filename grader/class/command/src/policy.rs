@@ -13,7 +13,6 @@ use class_ledger::doubt::Doubt;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::{Ledger, Owner};
 use class_ledger::policy::{Policy, Student};
-use class_ledger::stored_keys;
 use grader_go::plan::course::Course;
 use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
@@ -23,7 +22,7 @@ use crate::exit::{Result, Stop};
 use crate::journal::{self, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::state::ClassState;
-use crate::{checks, grace};
+use crate::{checks, grace, old_classes};
 
 /// Records the current owners of each account in `ledger`. An account is the name under which
 /// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
@@ -126,7 +125,7 @@ pub(crate) fn build(
 ) -> Result<Policy> {
     let students = build_students(plan, members, state, grades)?;
     move_statements_to_current_ids(members, &mut state.ledger);
-    remember_maxima(&students, grades, &mut state.ledger);
+    old_classes::remember_maxima(&students, grades, &mut state.ledger);
     checks::check_hand_graded_are_new(&students, &state.term)?;
     let groups_doubt =
         plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
@@ -253,22 +252,6 @@ fn extras_of<'a>(
     entries
         .filter(|(name, _)| names::means(name, id) || names::is_in(name, id))
         .map(|entry| entry.1)
-}
-
-/// For each grade that the instructor set by hand, records in `ledger` the maximum score that
-/// applied at that time. Older grader versions stored this maximum only in the student's summary
-/// row.
-fn remember_maxima(students: &[Student], grades: &RecordedGrades, ledger: &mut Ledger) {
-    for student in students {
-        let Some(points) = student.exception.points else { continue };
-        let Some(entry) = grades.get(&student.id) else { continue };
-        if let Some(statements) = ledger.statements.get_mut(&student.id)
-            && statements.contains_key(&stored_keys::manual_points(points))
-        {
-            let maximum = statements.entry(stored_keys::maximum_for_manual_points(points));
-            maximum.or_insert_with(|| entry.row.score.of.to_string());
-        }
-    }
 }
 
 /// Returns a `Doubt` (a possible question for the instructor) for each skeleton file in the test

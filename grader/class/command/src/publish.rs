@@ -18,11 +18,10 @@ use crate::files::folder_name;
 use crate::folders::ReportFolders;
 use crate::graded_version::GradedVersion;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
-use crate::record::Recorder;
 use crate::redaction::PathRedactor;
 use crate::restore::{copy_names, restore_package};
 use crate::writer::ReportWriter;
-use crate::{former_rows, results};
+use crate::{removed_rows, results};
 
 /// Writes the reports and journal entries for the graded rows of a class.
 #[derive(Clone, Copy)]
@@ -71,7 +70,7 @@ impl<'a> Publisher<'a> {
         journal: &mut Journal,
     ) -> Result<bool> {
         let out = self.folders.folder();
-        former_rows::bring_back(out, &grade.row)?;
+        removed_rows::bring_back(out, &grade.row)?;
         let grades = &journal.grades;
         let Some(result) =
             self.result_entry(grade, new_result, grades).filter(JournalEntry::can_be_rescored)
@@ -180,8 +179,7 @@ impl<'a> Publisher<'a> {
     /// missing from the download, restores it from its stored copy first. A damaged copy is not an
     /// error here, because the row already has its test result.
     fn submission_path(&self, counted: &Counted) -> String {
-        let (Recorder { copies, finder, .. }, ledger) =
-            (&self.class.recorder, &self.class.state.ledger);
+        let (recorder, ledger) = (&self.class.recorder, &self.class.state.ledger);
         let is_gone = ledger.hand_in(&counted.hand_in).is_some_and(|hand_in| {
             !hand_in.is_present && !matches!(hand_in.source, Source::Commit { .. })
         });
@@ -190,9 +188,9 @@ impl<'a> Publisher<'a> {
             return counted.work.path.clone();
         };
         // Do not fall back to the upload's former path, because another upload may be there now.
-        let path = match restore_package(copies, finder, ledger, account, digest) {
+        let path = match restore_package(recorder, ledger, account, digest) {
             Ok(package) => package.path().to_owned(),
-            Err(_) => copies.workspace(copy).path().to_owned(),
+            Err(_) => recorder.copies.workspace(copy).path().to_owned(),
         };
         path.to_string_lossy().into_owned()
     }
@@ -201,7 +199,7 @@ impl<'a> Publisher<'a> {
     /// points and hidden tests to the row's previous result. Returns whether anything was written.
     pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<bool> {
         let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
-        former_rows::bring_back(self.folders.folder(), &grade.row)?;
+        removed_rows::bring_back(self.folders.folder(), &grade.row)?;
         let exception = &self.class.policy.students[grade.student].exception;
         let grace_left = entry.row.grace.map_or(0, |days| days.used);
         let deadline = Deadline { late: self.class.policy.late.as_ref(), due: None, grace_left };
@@ -270,7 +268,7 @@ pub(crate) fn archive_and_clear(
     grades: &RecordedGrades,
     folders: &ReportFolders,
 ) -> Result<()> {
-    former_rows::bring_back(folders.folder(), id)?;
+    removed_rows::bring_back(folders.folder(), id)?;
     let is_result = |entry: &&JournalEntry| {
         let result =
             entry.account.as_ref().and_then(|account| grades.result(account, &entry.digest));

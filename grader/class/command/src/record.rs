@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use class_import_export::facts::Facts;
 use class_import_export::git::history;
 use class_import_export::git::repository::Repository;
 use class_import_export::names;
@@ -26,6 +28,7 @@ use runner::parallel;
 use crate::copies::CopyStore;
 use crate::exit::{Result, Stop};
 use crate::intake::finder::Finder;
+use crate::old_classes::OldDigests;
 use crate::restore::{copy_names, restore_package};
 use crate::stored_keys;
 
@@ -39,6 +42,7 @@ const ACCOUNTS_PER_BATCH: usize = 256;
 /// Reads the submissions of a class and records them in the ledger.
 pub(crate) struct Recorder {
     pub(crate) finder: Finder,
+    pub(crate) old_digests: Arc<OldDigests>,
     /// Canonical path of the grades folder.
     pub(crate) out_folder: PathBuf,
     pub(crate) workspace: Workspace,
@@ -65,10 +69,14 @@ struct InboxContents {
 }
 
 impl Recorder {
-    pub(crate) fn new(finder: Finder, out: &Path) -> Self {
+    /// Creates the recorder for the class that has these `facts` and the grades folder `out`.
+    pub(crate) fn new(mut finder: Finder, facts: &Facts, out: &Path) -> Self {
+        let old_digests = Arc::new(OldDigests::new(facts));
+        old_digests.apply_to(&mut finder);
         let out = out.canonicalize().unwrap_or_else(|_| out.to_owned());
         Self {
             finder,
+            old_digests,
             workspace: Workspace::of_class(&out.join(UNPACKED)),
             copies: CopyStore::new(&out),
             out_folder: out,
@@ -157,7 +165,7 @@ impl Recorder {
         {
             return Ok(package);
         }
-        restore_package(&self.copies, &self.finder, ledger, &id.account, digest)
+        restore_package(self, ledger, &id.account, digest)
     }
 
     fn read_inbox(&self, account: &str, ledger: &Ledger) -> Result<InboxContents> {

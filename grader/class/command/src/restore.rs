@@ -7,9 +7,9 @@ use grader_core::plan::submission::Source as Package;
 use grader_go::plan::handed_in::DEPTH;
 
 use crate::build;
-use crate::copies::{CopyStore, Origin};
+use crate::copies::Origin;
 use crate::exit::{Result, SETUP, Stop};
-use crate::intake::finder::Finder;
+use crate::record::Recorder;
 
 /// Returns the names of the stored copies of one package. The package has this `digest`, and was
 /// submitted under `account`.
@@ -25,15 +25,14 @@ pub(crate) fn copy_names<'a>(
 /// Restores the package with this `digest` from the first usable copy that is stored for `account`.
 /// Fails if there is no copy, or if every copy is damaged or contains another package.
 pub(crate) fn restore_package(
-    store: &CopyStore,
-    finder: &Finder,
+    recorder: &Recorder,
     ledger: &Ledger,
     account: &str,
     digest: &str,
 ) -> Result<Package> {
     let mut first_error = None;
     for name in copy_names(ledger, account, digest) {
-        match restore_copy(store, finder, name, digest) {
+        match restore_copy(recorder, name, digest) {
             Ok(package) => return Ok(package),
             Err(stop) => first_error = first_error.or(Some(stop)),
         }
@@ -47,21 +46,21 @@ pub(crate) fn restore_package(
     }))
 }
 
-fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) -> Result<Package> {
-    let (folder, origin) = store.restore(name)?;
+fn restore_copy(recorder: &Recorder, name: &str, digest: &str) -> Result<Package> {
+    let (folder, origin) = recorder.copies.restore(name)?;
     let is_original = |package: &Package| match &origin {
         Some(origin) => {
             origin.digest == digest
                 && package.path() == folder.join(&origin.package)
-                && (may_have_other_digest(package, origin) || has_digest(finder, package, digest))
+                && (may_have_other_digest(package, origin) || has_digest(recorder, package, digest))
         }
         // Grader version 1.3 stored this copy. After a hash collision, the copy may contain another
         // student's file, so the digest of the restored package must be checked.
-        None => has_digest(finder, package, digest),
+        None => has_digest(recorder, package, digest),
     };
     // Do not add the starter code to the restored files. The copy already includes the starter
     // files that the package needed, and the starter code may have changed since then.
-    let found = finder.all(&folder, &folder, DEPTH).found;
+    let found = recorder.finder.all(&folder, &folder, DEPTH).found;
     found.into_iter().flat_map(|found| found.package).find(is_original).ok_or_else(|| {
         Stop::new(
             SETUP,
@@ -78,13 +77,9 @@ fn restore_copy(store: &CopyStore, finder: &Finder, name: &str, digest: &str) ->
 
 /// Returns whether `digest` is the digest of `package`. Also accepts the digest that grader version
 /// 1.1 or earlier computed for the package.
-fn has_digest(finder: &Finder, package: &Package, digest: &str) -> bool {
+fn has_digest(recorder: &Recorder, package: &Package, digest: &str) -> bool {
     let current = build::digest(Ok(package));
-    let is_legacy = || {
-        let legacy_digests = finder.digests.legacy_to_persist().remove(&current);
-        legacy_digests.is_some_and(|by_folder| by_folder.values().any(|legacy| legacy == digest))
-    };
-    current == digest || is_legacy()
+    current == digest || recorder.old_digests.has_legacy_digest(&current, digest)
 }
 
 /// Returns whether the restored `package` may be tested even if its digest differs from the digest

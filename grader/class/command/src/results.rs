@@ -14,14 +14,16 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::LEDGER_FOLDER;
-use crate::former_rows;
-use crate::graded_version;
 use crate::journal::{JournalEntry, RecordedGrades};
+use crate::{old_classes, removed_rows};
 
 /// File name of the machine-readable report. It does not exist for a submission whose tests were
 /// not run.
 pub(crate) const JSON_REPORT: &str = "report.json";
 pub(crate) const TEXT_REPORT: &str = "report.txt";
+/// File name of the error details, such as compiler output, for a submission whose tests were not
+/// run. The submission's reports are generated from this file.
+pub(crate) const DETAILS_FILE: &str = ".error-details";
 pub(crate) const LOGS_FOLDER: &str = "logs";
 
 /// Returns the storage folder for the reports of a test result, inside the grades folder `out`. The
@@ -41,7 +43,7 @@ pub(crate) fn storage_folder_for(out: &Path, entry: &JournalEntry) -> PathBuf {
 pub(crate) fn locate(out: &Path, grades: &RecordedGrades, entry: &JournalEntry) -> Option<PathBuf> {
     let rows = grades.get(&entry.row.id).into_iter().chain(grades.rows());
     let mut rows = rows.filter(|row| row.is_same_result(entry));
-    let row_folder = || rows.next().map(|row| former_rows::locate(out, &row.row.id));
+    let row_folder = || rows.next().map(|row| removed_rows::locate(out, &row.row.id));
     Some(storage_folder_for(out, entry)).filter(|folder| folder.is_dir()).or_else(row_folder)
 }
 
@@ -64,8 +66,8 @@ fn try_copy(from: &Path, to: &Path) -> io::Result<()> {
             }
         }
     }
-    if from.join(TEXT_REPORT).is_file() {
-        fs::copy(from.join(TEXT_REPORT), to.join(TEXT_REPORT))?;
+    for file in [TEXT_REPORT, DETAILS_FILE].into_iter().filter(|file| from.join(file).is_file()) {
+        fs::copy(from.join(file), to.join(file))?;
     }
     if let Ok(mut report) = Report::read(&from.join(JSON_REPORT)) {
         report.move_logs(&to.join(LOGS_FOLDER));
@@ -74,12 +76,9 @@ fn try_copy(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the error details, such as compiler output, from the text report in `folder`. That
-/// report belongs to a submission whose tests were not run.
+/// Returns the error details, such as compiler output, from the report folder `folder`. The folder
+/// belongs to a submission whose tests were not run.
 pub(crate) fn read_failure_details(folder: &Path) -> String {
-    let text = fs::read_to_string(folder.join(TEXT_REPORT)).unwrap_or_default();
-    let after_heading = text.split("\n\n").skip(1);
-    let details =
-        after_heading.skip_while(|paragraph| paragraph.starts_with(graded_version::PREFIX));
-    details.collect::<Vec<_>>().join("\n\n")
+    fs::read_to_string(folder.join(DETAILS_FILE))
+        .unwrap_or_else(|_| old_classes::details_from_report(folder))
 }

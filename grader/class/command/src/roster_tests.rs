@@ -8,6 +8,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 
 use class_import_export::answers::Answers;
+use class_import_export::facts::Facts;
 use class_import_export::list::List;
 use class_import_export::member::Member;
 use class_import_export::roster::{NO_UPLOAD_MESSAGE, RosterReader};
@@ -17,7 +18,6 @@ use class_ledger::ledger::Ledger;
 use grader_core::plan::submission::Source;
 
 use crate::exit::Result;
-use crate::intake::digests::Digests;
 use crate::intake::finder::{Finder, SubmissionKind};
 use crate::intake::starter::Starters;
 use crate::record::Recorder;
@@ -52,9 +52,8 @@ fn read_entries(
     out: &Path,
     lab: &SubmissionKind,
 ) -> Result<Vec<Entry>> {
-    let finder =
-        Finder { kind: lab.clone(), starters: Starters::default(), digests: Digests::default() };
-    let mut recorder = Recorder::new(finder, out);
+    let finder = Finder::new(lab.clone(), Starters::default());
+    let mut recorder = Recorder::new(finder, &Facts::default(), out);
     let reader = RosterReader {
         path: folder,
         out_folder: &recorder.out_folder,

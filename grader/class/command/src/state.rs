@@ -19,6 +19,7 @@ use serde_json::{Map, Value};
 use crate::copies::CopyStore;
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
+use crate::old_classes;
 use crate::plan::{ClassPlan, TAKEN_OVER_FOLDER};
 use crate::term::{StoredTerm, Term};
 
@@ -61,6 +62,7 @@ impl ClassState {
             CopyStore::new(&plan.out_folder).import_from(folder)?;
             ledger.absorb(other_file.ledger);
         }
+        old_classes::convert_ledger(&mut ledger, plan.summary.as_ref());
         let term = Term::open(plan)?;
         let facts = Facts::read(&plan.out_folder, &plan.merge)?;
         let answers = Answers::read(&plan.out_folder, &plan.merge, &plan.answers)?;
@@ -95,9 +97,7 @@ impl ClassState {
 /// ledger cannot be read, because that must not prevent the grading of this class.
 pub(crate) fn read_other_ledger(folder: &Path) -> Option<(Ledger, Option<Timestamp>)> {
     let LedgerFile { mut ledger, term, .. } = read_ledger_file(folder).ok()?;
-    if ledger.downloads.is_empty() {
-        ledger.reconstruct_downloads();
-    }
+    old_classes::convert_ledger(&mut ledger, None);
     Some((ledger, term.due))
 }
 

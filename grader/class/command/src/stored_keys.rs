@@ -10,11 +10,6 @@ use reports::model::TestReport;
 /// Part of the ID of the question about a submission that does not build or start.
 pub(crate) const DOES_NOT_START: &str = "does not start";
 
-/// A placeholder for the folder name in the ledger key of a commit. It marks a commit that an older
-/// grader version graded, and keeps that record separate from the current record of the same
-/// commit.
-pub(crate) const AS_GRADED: &str = "as graded";
-
 /// Name of the setting in the journal that identifies the course's own tests.
 pub(crate) const COURSE_TESTS_SETTING: &str = "the course's tests";
 

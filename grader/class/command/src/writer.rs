@@ -254,6 +254,7 @@ impl ReportWriter<'_> {
     /// and contains for example the compiler output.
     fn write_failure(&self, entry: &JournalEntry, details: &str) -> Result<()> {
         let row = &entry.row;
+        self.folders.write(&row.id, results::DETAILS_FILE, details)?;
         let redacted = &*self.redactor.redact(details, row);
         let versions = [
             (FULL_REPORT_STEM, details, self.heading(entry)),

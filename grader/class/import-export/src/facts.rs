@@ -152,7 +152,7 @@ impl Facts {
     }
 
     /// Records the complete set of digests that earlier versions of the grader computed.
-    pub fn note_former_digests(&mut self, digests: FormerDigests) {
+    pub fn set_former_digests(&mut self, digests: FormerDigests) {
         self.contents.former_digests = Some(digests);
     }
 

@@ -177,34 +177,6 @@ impl Ledger {
             current.work().digest == earlier.work().digest || current.is_same_upload(earlier)
         })
     }
-
-    /// Fills in `downloads` for a ledger from version 1.3. That version recorded no downloads, but
-    /// only which invocations of `grader class` saw each submission. Each invocation that saw new
-    /// work is treated as one download.
-    pub fn reconstruct_downloads(&mut self) {
-        let mut invocations = BTreeSet::new();
-        for hand_in in self.hand_ins(self.accounts.keys()) {
-            if matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.first_seen > 0
-            {
-                invocations.insert(hand_in.first_seen);
-            }
-        }
-        let id = |invocation: &u64| format!("invocation {invocation}");
-        let Some(series) = invocations.first().map(id) else { return };
-        for invocation in &invocations {
-            let download = Download { id: id(invocation), series: series.clone(), first_use: None };
-            self.downloads.push(download);
-        }
-        for account in self.accounts.values_mut() {
-            for hand_in in account.hand_ins.values_mut() {
-                let first = invocations.range(..=hand_in.first_seen).next_back();
-                if let Some(first) = first.filter(|_| hand_in.kind() != Kind::Repair) {
-                    let last = hand_in.last_seen.max(*first);
-                    hand_in.downloads = invocations.range(*first..=last).map(id).collect();
-                }
-            }
-        }
-    }
 }
 
 pub(crate) fn is_submitted_solution(hand_in: &HandIn) -> bool {

@@ -168,11 +168,6 @@ impl Ledger {
         self.account_mut(account).hand_ins.insert(id.key, Box::new(hand_in));
     }
 
-    /// Records a `hand_in` from an earlier download, unless `account` already contains it.
-    pub fn record_former(&mut self, account: &str, hand_in: HandIn) {
-        self.account_mut(account).hand_ins.entry(hand_in.key()).or_insert(Box::new(hand_in));
-    }
-
     /// Creates the hand-in for the `folder` of a `commit` in the repository of `account`. Its files
     /// are not read yet, so `readings` is empty. It has no time if the committer's clock was
     /// clearly wrong.

@@ -157,23 +157,6 @@ impl Ledger {
         accounts
     }
 
-    /// Adds teams to a ledger that version 1.3 wrote. That version recorded no teams, but only the
-    /// most recent owners of each account. `groups` maps the ID of each row in the last summary of
-    /// the grades to the row's group name.
-    pub fn reconstruct_teams(&mut self, groups: &BTreeMap<&str, String>) {
-        for account in self.accounts.values_mut().filter(|_| !groups.is_empty()) {
-            let Some(first) = account.owners.first() else { continue };
-            if account.owners.iter().any(|owner| owner.listed_as.is_none()) {
-                continue;
-            }
-            let group = groups.get(&*first.id).cloned();
-            let team = Team { group, members: account.owners.clone(), is_provisional: false };
-            for hand_in in account.hand_ins.values_mut().filter(|hand_in| has_team(hand_in)) {
-                hand_in.team = Some(Box::new(team.clone()));
-            }
-        }
-    }
-
     /// Returns whether `student` is a recorded member of the team of any upload.
     pub fn remembers_team_of(&self, student: &str) -> bool {
         let teams = self.hand_ins(self.accounts.keys()).filter_map(|hand_in| hand_in.team.as_ref());
@@ -189,7 +172,7 @@ fn has_groups(students: &Students) -> bool {
 /// Returns whether `hand_in` stores a team of its own, as uploads and git working trees do. A
 /// commit belongs to the team of its working tree. A copy that the instructor has repaired belongs
 /// to the team of the original submission.
-fn has_team(hand_in: &HandIn) -> bool {
+pub fn has_team(hand_in: &HandIn) -> bool {
     matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree)
 }
 

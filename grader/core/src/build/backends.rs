@@ -180,13 +180,6 @@ impl Buildable for Package {
         add(hash, sources.rustfmt_config.unwrap_or_default());
     }
 
-    fn former_hash(&self, hash: &mut Sha256) {
-        match Sources::read(&self.path) {
-            Err(refusals) => refusals.iter().for_each(|refusal| add(hash, refusal.to_string())),
-            Ok(_) => self.hash(hash),
-        }
-    }
-
     fn is_rejected(&self) -> bool {
         Sources::read(&self.path).is_err()
     }
@@ -230,16 +223,6 @@ impl Buildable for ServerSpec {
         add(hash, &self.command);
         add(hash, format!("{:?} {:?}", self.build, self.implements));
         self.relevant_files().add_to(hash);
-    }
-
-    fn former_hash(&self, hash: &mut Sha256) {
-        add(hash, &self.command);
-        add(hash, format!("{:?}", self.build));
-        let parts =
-            self.legacy_hash_inputs().unwrap_or_else(|error| vec![format!("{error:#}").into()]);
-        for part in parts {
-            add(hash, part);
-        }
     }
 
     fn options(&self) -> Vec<OsString> {

@@ -8,8 +8,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
 use confine::Sandbox;
-use confine::files::Unreadable;
-use confine::walk::Walk;
 use serde::Deserialize;
 
 use crate::exit::{MACHINE, Result, Stop};
@@ -159,51 +157,6 @@ impl ServerSpec {
     /// Returns the build command, if there is one, followed by the command that starts a server.
     pub fn commands(&self) -> impl Iterator<Item = &str> {
         self.build.iter().chain([&self.command]).map(String::as_str)
-    }
-
-    /// Returns the file paths and contents that version 1.1 of `grader` hashed to identify a
-    /// submission. If reading fails, returns the error that version 1.1 hashed instead.
-    pub fn legacy_hash_inputs(&self) -> anyhow::Result<Vec<Vec<u8>>> {
-        let mut entries = Vec::new();
-        for entry in
-            Walk::new(&self.folder, Links::Refused).entering(|entry| entry.name() != ".git")
-        {
-            let read_error = |folder: &Path| format!("cannot read {}", folder.display());
-            let entry =
-                entry.map_err(|error| anyhow!(error.error).context(read_error(&error.folder)))?;
-            entries.extend((!entry.kind.is_dir() && entry.name() != ".git").then_some(entry));
-            ensure!(
-                entries.len() <= 10_000,
-                "there are over 10000 files in {}",
-                self.folder.display()
-            );
-        }
-        entries.sort_by(|a, b| a.relative.cmp(&b.relative));
-        let (mut parts, mut remaining_bytes) = (Vec::new(), 256 << 20);
-        for entry in entries {
-            let content = bytes(&entry.path, remaining_bytes, Links::Refused).map_err(|error| {
-                anyhow!("{} {}", entry.path.display(), legacy_read_error(&error))
-            })?;
-            remaining_bytes -= content.len() as u64;
-            parts.extend([entry.relative.into_os_string().into_encoded_bytes(), content]);
-        }
-        Ok(parts)
-    }
-}
-
-/// Returns the error message of version 1.1 for a file that cannot be read. That version included
-/// the message in the hash of a submission, so these strings must not be reworded. They are never
-/// shown.
-fn legacy_read_error(error: &Unreadable) -> String {
-    match error {
-        Unreadable::NoFile => "is not a regular file".to_owned(),
-        Unreadable::Link => "is a symbolic link; hand in the file itself".to_owned(),
-        Unreadable::TooLong(limit) if *limit > 0 && limit.is_multiple_of(1 << 20) => {
-            format!("is longer than {} MiB", limit >> 20)
-        }
-        Unreadable::TooLong(limit) => format!("is longer than {} KiB", limit >> 10),
-        Unreadable::NoText => "is not UTF-8 text".to_owned(),
-        Unreadable::Refused(error) => format!("cannot be read: {error}"),
     }
 }
 

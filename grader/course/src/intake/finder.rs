@@ -9,9 +9,9 @@ use grader_go::plan::course::Course;
 use grader_go::plan::handed_in;
 use protocol::harmless;
 
-use super::digests::Digests;
 use super::starter::{Overlay, Starters};
 use super::{modules, overlay, tested_files};
+use crate::build;
 use crate::build::manifest::Manifest;
 use crate::package::{self, NODE_MANIFEST};
 use crate::plan::finders::{CommandFinder, RustFinder};
@@ -49,11 +49,13 @@ impl SubmissionKind {
 
 /// Finds the submissions in a folder for `class-import-export`, and combines incomplete
 /// submissions with a starter.
-#[derive(Debug)]
 pub struct Finder {
     pub kind: SubmissionKind,
     pub starters: Starters,
-    pub digests: Digests,
+    /// Computes the digest (content hash) that identifies a submission in the records of a class.
+    pub digest: Box<dyn Fn(&Source) -> String + Send + Sync>,
+    /// Whether a server package inside another server package counts as a submission.
+    pub finds_nested_servers: bool,
 }
 
 impl finder::Finder for Finder {
@@ -89,14 +91,11 @@ impl finder::Finder for Finder {
         }
         // Skip a server package that is nested in another server package. As with Rust packages,
         // the nested package is a backup or an editor's copy of the manifest.
-        //
-        // Keep the nested package if an older toolkit version first graded the class. The class's
-        // grades may then contain a row or an instructor's answer for that package.
         let is_server =
             |candidate: &&Found<Source>| matches!(&candidate.package, Ok(Source::Command(_)));
         let server_folders: Vec<PathBuf> =
             others.iter().filter(is_server).map(|server| server.path.clone()).collect();
-        if !self.digests.is_legacy_class() {
+        if !self.finds_nested_servers {
             others.retain(|candidate| {
                 let is_inside = candidate
                     .path
@@ -144,7 +143,7 @@ impl finder::Finder for Finder {
     }
 
     fn digest(&self, source: &Source) -> String {
-        self.digests.digest(source)
+        (self.digest)(source)
     }
 
     fn tested(&self, source: &Source) -> Vec<PathBuf> {
@@ -189,6 +188,11 @@ impl finder::Finder for Finder {
 }
 
 impl Finder {
+    pub fn new(kind: SubmissionKind, starters: Starters) -> Self {
+        let digest = Box::new(|source: &Source| build::digest(Ok(source)));
+        Self { kind, starters, digest, finds_nested_servers: false }
+    }
+
     /// Returns whether `source` is a starter in which no source file was changed.
     pub fn is_starter(&self, source: &Source) -> bool {
         self.starters.is_untouched(source)

@@ -9,11 +9,9 @@
 //! | `modules` | combines a student's Rust files with a starter |
 //! | `overlay` | combines a student's files in other languages with a starter |
 //! | [`tested_files`] | determines which files are tested, and which cannot be a solution |
-//! | [`digests`] | computes the hashes that identify the submissions of a class |
 //! | [`failure_causes`] | detects failures that may be caused by a difference between machines |
 //! | `resolve` | resolves the `-S` flag to one submission |
 
-pub mod digests;
 pub mod failure_causes;
 pub mod finder;
 mod flattened;

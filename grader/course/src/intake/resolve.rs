@@ -14,7 +14,6 @@ use etcetera::base_strategy::{BaseStrategy, Xdg};
 use grader_go::plan::TEST;
 use grader_go::plan::course::Course;
 
-use super::digests::Digests;
 use super::finder::{Finder, SubmissionKind};
 use super::starter::Starters;
 use crate::cli::SubmissionArgs;
@@ -40,8 +39,7 @@ pub fn resolve_source_with_notes(
     let has_other_source = args.harness.is_some() || args.reference;
     let specified_path = args.submission.as_ref().or(settings.submission.as_ref());
     let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
-    let (starters, digests) = (Starters::new(starter)?, Digests::default());
-    let mut finder = Finder { kind: SubmissionKind::Any, starters, digests };
+    let mut finder = Finder::new(SubmissionKind::Any, Starters::new(starter)?);
     let path = specified_path.map_or(Path::new("."), PathBuf::as_path);
     let is_file = path.is_file() && !path.ends_with("Cargo.toml");
     let direct = match (!is_file || has_other_source).then(|| base.find_source(args)) {

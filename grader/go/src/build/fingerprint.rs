@@ -67,7 +67,7 @@ pub fn hash(package: &GoPackage, hash: &mut Sha256) {
 
 /// Like [`hash`], but computes the hash that version 1.1 of the grader used. Class results from
 /// version 1.1 identify each submission by this older hash.
-pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
+pub fn hash_as_version_1_1(package: &GoPackage, hash: &mut Sha256) {
     for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
         match Lab::read_with_v1_1_paths(package) {
             Ok(lab) => lab.hash_submission(hash),

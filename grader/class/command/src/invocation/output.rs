@@ -11,7 +11,7 @@ use crate::exit::{Result, WRITE_FAILED};
 use crate::export::Exports;
 use crate::publish::Publisher;
 use crate::terminal::{self, Screen};
-use crate::{former_rows, grace, summary};
+use crate::{removed_rows, grace, summary};
 
 impl Grading<'_> {
     /// Updates the rows that earlier invocations wrote. Returns the number of rows whose score or
@@ -94,7 +94,7 @@ impl Grading<'_> {
         let summary = summary::build(&Publisher { class, folders, redactor }, &journal.grades)?;
         let shown_ids = summary.submissions.iter().map(|row| &*row.id);
         let row_ids = shown_ids.chain(class.decision.grades.iter().map(|grade| &*grade.row));
-        former_rows::update_folders(folders.folder(), &journal.grades, &row_ids.collect())?;
+        removed_rows::update_folders(folders.folder(), &journal.grades, &row_ids.collect())?;
         Ok(summary)
     }
 

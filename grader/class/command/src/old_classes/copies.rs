@@ -14,11 +14,31 @@ use std::path::Path;
 
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
+use xxhash_rust::xxh3::xxh3_128;
 
-use crate::copies::{CopyStore, is_xxh3_name};
+use crate::copies::{CopyStore, Manifest};
 use crate::exit::Result;
 use crate::restore::copy_names;
 use crate::state::ClassState;
+
+/// Returns whether `name` looks like an XXH3 hash. Grader version 1.3 used these hashes as the
+/// names of the stored files.
+pub(crate) fn is_xxh3_name(name: &str) -> bool {
+    name.len() == 32 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// Returns the hash that the stored file `name` with the content `bytes` must have as its name.
+/// Returns `None` unless version 1.3 stored the file.
+pub(crate) fn old_hash(name: &str, bytes: &[u8]) -> Option<String> {
+    is_xxh3_name(name).then(|| format!("{:032x}", xxh3_128(bytes)))
+}
+
+/// Parses `bytes`, the content of the manifest `name`. A manifest of version 1.3 consists only of
+/// the map of files. Returns `None` unless that version stored the manifest.
+pub(crate) fn parse_old_manifest(name: &str, bytes: &[u8]) -> Option<serde_json::Result<Manifest>> {
+    let to_manifest = |files| Manifest { files, ..Manifest::default() };
+    is_xxh3_name(name).then(|| serde_json::from_slice(bytes).map(to_manifest))
+}
 
 /// Saves `state` to the grades folder `out`. If `store` contains copies of submissions from grader
 /// version 1.3, also converts those copies to the current format.

@@ -12,7 +12,7 @@ use super::store::{Repair, Repairs};
 use crate::exit::Result;
 use crate::plan::ClassPlan;
 use crate::record::{REPAIRS_FOLDER, Recorder};
-use crate::{terminal, upgrade};
+use crate::{old_classes, terminal};
 
 impl Repairs {
     /// Records each repair (a submission edited by the instructor) that has a changed file. The
@@ -45,7 +45,7 @@ impl Repairs {
             }
             let settles = repair.settles.iter().cloned().collect();
             let listed_time =
-                || repair.rows.values().find_map(|cells| upgrade::listed_time(cells, plan));
+                || repair.rows.values().find_map(|cells| old_classes::listed_time(cells, plan));
             let mut hand_in = HandIn {
                 source: Source::Repair {
                     name: name.clone(),

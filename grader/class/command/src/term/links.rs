@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, Stop};
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::plan::TAKEN_OVER_FOLDER;
+use crate::old_classes::earlier_labs::{find_moved, id_from_summary, own_position_in_old_list};
 use crate::state::LEDGER_FILE;
 
 /// The formats of `ledger.json` that contain a `StoredTerm`.
@@ -47,7 +47,7 @@ pub(crate) struct GraceBalance {
 /// The stored location of an earlier lab's grades folder.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(untagged)]
-pub(super) enum StoredLink {
+pub(crate) enum StoredLink {
     /// An absolute path, as version 1.3.0 stored it.
     Absolute(PathBuf),
     Movable {
@@ -173,49 +173,8 @@ pub(super) fn new_lab_id(folder: &Path) -> String {
     hash(format!("{} {}", folder.display(), jiff::Timestamp::now()).as_bytes())
 }
 
-/// Computes an ID for a lab that has no stored ID, because grader version 1.3.0 or earlier graded
-/// it. The ID is the hash of the class summary, so a copy of the grades folder gets the same ID. If
-/// the folder was created with `--take-over`, the summary of the original folder is hashed instead,
-/// so both folders get the same ID.
-fn id_from_summary(folder: &Path) -> Option<String> {
-    let read =
-        |folder: &Path| files::bytes(&folder.join(class::FILE), JOURNAL_CAP, Links::Followed);
-    read(&folder.join(TAKEN_OVER_FOLDER)).or_else(|_| read(folder)).ok().map(|bytes| hash(&bytes))
-}
-
-fn hash(bytes: &[u8]) -> String {
+pub(crate) fn hash(bytes: &[u8]) -> String {
     format!("{:016x}", xxh3_64(bytes))
-}
-
-/// Returns the position of the grades folder `owner` in its own list of earlier labs. A list from
-/// grader version 1.3.0 may contain all labs of the semester, including `owner`. If no path is
-/// equal to `owner`, compares only the ends of the paths, because the folder that contains all labs
-/// may have been moved.
-fn own_position_in_old_list(stored: &[StoredLink], owner: &Path) -> Option<usize> {
-    let paths = stored.iter().map(|link| match link {
-        StoredLink::Absolute(path) => Some(path.as_path()),
-        StoredLink::Movable { .. } => None,
-    });
-    let paths: Vec<&Path> = paths.collect::<Option<_>>()?;
-    let term_folder = common_ancestor(paths.first()?, paths.iter().copied());
-    let is_owner = |path: &&Path| {
-        path.strip_prefix(term_folder)
-            .is_ok_and(|end| end.file_name().is_some() && owner.ends_with(end))
-    };
-    paths
-        .iter()
-        .position(|path| canonical(path) == owner)
-        .or_else(|| paths.iter().position(is_owner))
-}
-
-/// Finds the new location of an earlier lab's grades folder, assuming that it was moved or copied
-/// together with the grades folder `owner`. `old_path` is the old absolute path. Returns only a
-/// folder that is listed in `known`.
-fn find_moved(old_path: &Path, owner: &Path, known: &[PathBuf]) -> Option<PathBuf> {
-    let parents = owner.ancestors().zip(old_path.ancestors()).skip(1);
-    parents
-        .filter_map(|(new, old)| Some(new.join(old_path.strip_prefix(old).ok()?)))
-        .find(|path| path != owner && known.contains(path))
 }
 
 /// Appends `relative` to the canonical path `folder`, and resolves each `..`.
@@ -232,7 +191,7 @@ fn join_relative(folder: &Path, relative: &Path) -> PathBuf {
 }
 
 /// Returns the longest path that `first` and all `others` start with.
-pub(super) fn common_ancestor<'a>(
+pub(crate) fn common_ancestor<'a>(
     first: &'a Path,
     others: impl IntoIterator<Item = &'a Path> + Clone,
 ) -> &'a Path {
@@ -245,6 +204,6 @@ pub(super) fn has_summary(folder: &Path) -> bool {
 }
 
 /// Returns the canonical path of `folder`, or its absolute path if the folder is missing.
-pub(super) fn canonical(folder: &Path) -> PathBuf {
+pub(crate) fn canonical(folder: &Path) -> PathBuf {
     folder.canonicalize().unwrap_or_else(|_| files::absolute(folder))
 }

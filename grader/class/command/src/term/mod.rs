@@ -4,7 +4,7 @@
 //! recursively, so it is enough to name the previous lab. If several folders contain gradings of
 //! the same lab, the folder with the fewest links from this lab is used.
 
-mod links;
+pub(crate) mod links;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
