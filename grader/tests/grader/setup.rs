@@ -173,45 +173,17 @@ fn setup_does_not_write_through_a_symlink() {
 
 #[test]
 #[ignore = "slow"]
-fn setup_detects_edited_files_by_comparing_with_old_templates() {
+fn setup_keeps_changed_files_in_a_starter_without_checksums() {
     let dir = TestDir::new();
-    run_for_output(&dir, "new raft lab --language python", 0);
-    fs::remove_dir_all(dir.path("lab/.devcontainer")).expect("removed");
-    let templates = [
-        ("devcontainer/Dockerfile", "FROM rust:{{ rust_version }}\nRUN get {{ packages }}\n"),
-        ("devcontainer/devcontainer.json", "{ \"name\": \"{{ name }}\" }\n"),
-        ("ci/gitlab.yml", "grade:\n{{ setup }}\n  script: grader run {{ suites[0] }}\n"),
-        ("ci/gitlab-grader.yml", "  before: ci/grader.tar.gz {{ part }}\n"),
-        ("ci/setup.sh", "grader new {{ lab }}\n"),
-    ];
-    for (path, text) in templates {
-        dir.write(&format!("grader/templates/{path}"), text);
-    }
-    dir.write("lab/.devcontainer/Dockerfile", "FROM rust:1.95\nRUN get python3\n");
-    dir.write("lab/.devcontainer/devcontainer.json", "{ \"name\": \"my own\" }\n");
-    let pipeline = "grade:\n  before: ci/grader.tar.gz nothing\n  script: grader run part1\n";
-    dir.write("lab/.gitlab-ci.yml", pipeline);
-    dir.write("setup.sh", "grader new raft\n");
-    let pack = "tar czf toolkit.tar.gz grader && cp toolkit.tar.gz lab/.devcontainer && \
-                python3 -m zipfile -c lab/autograder.zip setup.sh toolkit.tar.gz";
-    assert!(dir.process(Path::new("sh")).args(["-c", pack]).status().expect("a shell").success());
-    snapbox::assert_data_eq!(
-        run_for_output(&dir, "setup lab", 0),
-        str![[r#"
-kept     .devcontainer/devcontainer.json (your version). The new version is in .devcontainer/devcontainer.json.new
-updated  .devcontainer/Dockerfile
-added    .devcontainer/install.sh
-updated  .devcontainer/toolkit.tar.gz
-added    .devcontainer/.gitattributes
-updated  .gitlab-ci.yml
-added    ci/install-grader.sh
-added    ci/grader.tar.gz
-added    ci/.gitattributes
-updated  autograder.zip
-updated  .gitignore, so that git does not add the autograder
-
-"#]]
-    );
+    run_for_output(&dir, "new raft lab --language python --ci gitlab", 0);
+    fs::remove_file(dir.path("lab/.devcontainer/written.toml")).expect("removed");
+    let current = read(&dir.path("lab/.gitlab-ci.yml"));
+    let unknown = "grade:\n  before: ci/grader.tar.gz nothing\n  script: grader run part1\n";
+    dir.write("lab/.gitlab-ci.yml", unknown);
+    let output = run_for_output(&dir, "setup lab", 0);
+    assert_eq!(output.matches("The new version is in").count(), 1, "{output}");
+    assert_eq!(read(&dir.path("lab/.gitlab-ci.yml")), unknown);
+    assert_eq!(read(&dir.path("lab/.gitlab-ci.yml.new")), current);
 }
 
 #[test]

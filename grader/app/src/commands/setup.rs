@@ -74,7 +74,7 @@ pub(crate) fn set_up_project(args: SetupArgs, base: &BaseConfig) -> Result<u8> {
     let has_new_patterns = ignore::exclude_from_git(&path, &ignore::autograder_names(&services))?;
     let new_record = GeneratedFiles::from_files(&files, &base.settings, lab);
     let stale = record.remove_stale(&path, &new_record)?;
-    let changes = record.update_files(&path, &files, &new_record, &installer)?;
+    let changes = record.update_files(&path, &files, &new_record)?;
 
     let mut text = format_changes(&files, &changes, &stale, has_new_patterns);
     if has_renamed_workflow {

@@ -13,7 +13,6 @@
 //! | [`ci`] | generates CI workflows and autograders |
 //! | [`bundle`] | builds the archive from which other machines install the grader |
 //! | [`update`] | writes the generated files into a folder that already contains work |
-//! | [`legacy`] | recognizes the files that version 1.1 or earlier generated |
 //! | [`course`] | generates a new lab, and copies a course's own labs and tests |
 //! | [`hidden`] | determines which of the course's tests students must not get |
 //! | [`ignore`] | keeps autograders out of git |
@@ -35,7 +34,6 @@ pub mod gradescope;
 pub mod hidden;
 pub mod ignore;
 pub mod installer;
-mod legacy;
 pub mod link;
 pub mod lock;
 pub mod name;

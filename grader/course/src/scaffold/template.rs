@@ -6,11 +6,6 @@ use minijinja::{Environment, UndefinedBehavior, Value};
 /// Renders `template` with `values`. Panics if the template is invalid or uses a variable that
 /// `values` does not define.
 pub(crate) fn render(template: &str, values: Value) -> String {
-    try_render(template, values).expect("the templates name what there is")
-}
-
-/// Renders `template` like [`render`], but returns an error instead of panicking.
-pub(super) fn try_render(template: &str, values: Value) -> Result<String, minijinja::Error> {
     let mut engine = Environment::new();
     engine.set_undefined_behavior(UndefinedBehavior::Strict);
     // Remove the lines that contain only a block tag, and keep the template's trailing newline.
@@ -20,5 +15,5 @@ pub(super) fn try_render(template: &str, values: Value) -> Result<String, miniji
         .keep_trailing_newline(true)
         .build();
     engine.set_syntax(syntax.expect("the usual delimiters"));
-    engine.render_str(template, values)
+    engine.render_str(template, values).expect("the templates name what there is")
 }

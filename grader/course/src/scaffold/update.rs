@@ -14,8 +14,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::draft::File;
-use super::installer::Installer;
-use super::legacy::LegacyChecksums;
 use super::{ci, course, folder};
 use crate::cli::CiService;
 use crate::exit::{Result, Stop, WRITE_FAILED};
@@ -27,7 +25,7 @@ use crate::settings::{self, Settings};
 const RECORD_PATH: &str = ".devcontainer/written.toml";
 
 /// Maximum size of a generated file, in bytes.
-pub(super) const MAX_FILE_BYTES: u64 = 256 << 20;
+const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// The record of the files that the grader generated in a folder, with their checksums.
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -127,17 +125,9 @@ impl GeneratedFiles {
         folder: &Path,
         files: &[File],
         new: &Self,
-        installer: &Installer<'_>,
     ) -> Result<Vec<FileChange>> {
-        // Look for files from older toolkit versions only if there is no record, because a record
-        // lists all generated files.
-        let legacy = if self.files.is_empty() {
-            LegacyChecksums::read(folder, installer)
-        } else {
-            LegacyChecksums::default()
-        };
         let changes: Vec<_> =
-            files.iter().map(|file| self.plan_change(folder, file, &legacy)).collect();
+            files.iter().map(|file| self.plan_change(folder, file)).collect();
         let write = |file: &File| {
             folder::write(folder, file).map_err(|error| {
                 let full_path = folder.join(&file.path);
@@ -195,21 +185,19 @@ impl GeneratedFiles {
         Ok(stale)
     }
 
-    fn plan_change(&self, folder: &Path, file: &File, legacy: &LegacyChecksums) -> FileChange {
+    fn plan_change(&self, folder: &Path, file: &File) -> FileChange {
         let is_free = |path: &str| folder.join(path).symlink_metadata().is_err();
         let sum_at = |path: &str| read(folder, path).map(|contents| checksum(&contents));
         let (new, recorded) = (checksum(&file.contents), self.files.get(&file.path));
         let is_generated =
             |path: &str| sum_at(path).is_some_and(|sum| sum == new || Some(&sum) == recorded);
-        let is_legacy =
-            || read(folder, &file.path).is_some_and(|contents| legacy.is_generated(&contents));
         if is_free(&file.path) {
             FileChange::Added
         } else if sum_at(&file.path).as_ref() == Some(&new) {
             FileChange::Unchanged
-        } else if is_generated(&file.path) || is_legacy() {
+        } else if is_generated(&file.path) {
             FileChange::Replaced
-        } else if recorded == Some(&new) || legacy.is_generated(&file.contents) {
+        } else if recorded == Some(&new) {
             let new_path = format!("{}.new", file.path);
             if is_free(&new_path) {
                 FileChange::UserModified
@@ -228,13 +216,13 @@ impl GeneratedFiles {
 
 /// Returns the contents of the file `path` in `folder`, or `None` if it cannot be read. Symlinks
 /// are not followed, because a generated file is never a symlink.
-pub(super) fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
+fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
     files::bytes(&folder.join(path), MAX_FILE_BYTES, Links::Refused).ok()
 }
 
 /// Returns the SHA-256 checksum of `contents` as a hex string. For text, ignores the byte order
 /// mark, line endings and trailing whitespace, because git and editors change these automatically.
-pub(super) fn checksum(contents: &[u8]) -> String {
+fn checksum(contents: &[u8]) -> String {
     let sum = match str::from_utf8(contents) {
         Ok(text) => {
             let lines = text.trim_start_matches('\u{feff}').trim_end().lines().map(str::trim_end);
