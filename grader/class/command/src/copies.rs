@@ -10,9 +10,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
-use std::{fs, io};
 
 use class_import_export::unpack::workspace::Workspace;
 use confine::walk;
@@ -212,11 +214,15 @@ impl CopyStore {
         let mut intact_names = self.lock();
         // Write to a temporary file and rename it, so that a full disk cannot leave a truncated
         // file under the final name.
-        let temp_path = self.folder.with_file_name("draft");
-        fs::create_dir_all(&self.folder)
-            .and_then(|()| fs::write(&temp_path, bytes))
-            .and_then(|()| fs::rename(temp_path, self.path(name)))
-            .map_err(|error| self.write_error(&error))?;
+        let try_write = || -> io::Result<()> {
+            fs::create_dir_all(&self.folder)?;
+            let mut builder = tempfile::Builder::new();
+            let builder = builder.permissions(Permissions::from_mode(0o666));
+            let temp_file = builder.tempfile_in(self.folder.with_file_name(""))?;
+            fs::write(&temp_file, bytes)?;
+            Ok(temp_file.into_temp_path().persist(self.path(name))?)
+        };
+        try_write().map_err(|error| self.write_error(&error))?;
         intact_names.insert(name.to_owned());
         Ok(())
     }

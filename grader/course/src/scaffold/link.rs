@@ -11,7 +11,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 
 use reports::Writer;
-use toml::{Table, Value};
+use toml_edit::{DocumentMut, Item, TableLike};
 
 use crate::build::compiler::{TOOLCHAIN_FILE, is_too_old};
 use crate::build::manifest::Manifest;
@@ -22,6 +22,10 @@ use crate::plan::toolkit::{self, Toolkit};
 
 /// File name of the symlink from a package to the toolkit.
 const LINK_NAME: &str = "toolkit";
+
+/// The keys that lead to each table of dependencies in a `Cargo.toml`.
+const DEPENDENCY_TABLES: [&[&str]; 3] =
+    [&["dependencies"], &["dev-dependencies"], &["workspace", "dependencies"]];
 
 /// Creates the symlink to the toolkit in `package`, replacing an existing symlink.
 pub fn create_or_replace(package: &Path, toolkit: &Toolkit) -> Result<()> {
@@ -45,12 +49,11 @@ pub fn create_or_replace(package: &Path, toolkit: &Toolkit) -> Result<()> {
     })
 }
 
-/// Replaces the symlink atomically. The new symlink is created in a temporary folder and then
-/// renamed.
+/// Replaces the symlink atomically.
 fn replace(package: &Path, toolkit: &Toolkit) -> io::Result<()> {
-    let folder = tempfile::Builder::new().prefix(".link-").tempdir_in(package)?;
-    create(folder.path(), toolkit)?;
-    fs::rename(folder.path().join(LINK_NAME), package.join(LINK_NAME))
+    let mut builder = tempfile::Builder::new();
+    let link = builder.prefix(".link-").make_in(package, |path| symlink(toolkit.root(), path))?;
+    Ok(link.persist(package.join(LINK_NAME))?)
 }
 
 /// Creates the symlink to the toolkit in `package`, which must not have one yet.
@@ -59,7 +62,7 @@ pub fn create(package: &Path, toolkit: &Toolkit) -> io::Result<()> {
 }
 
 /// Updates the paths in the `Cargo.toml` of `package` that point to the old locations of toolkit
-/// crates. Also removes the `version` keys next to toolkit paths. All other text is preserved.
+/// crates. Also removes the `version` keys next to toolkit paths. Comments and layout are preserved.
 /// Returns each replacement as a pair of the old and the new text.
 ///
 /// Symlinks at the old locations would not work, because cargo treats two paths to one crate as two
@@ -67,69 +70,86 @@ pub fn create(package: &Path, toolkit: &Toolkit) -> io::Result<()> {
 pub fn update_paths(package: &Path) -> Result<Vec<(String, String)>> {
     let file = package.join(Manifest::FILE);
     let unreadable = |reason: String| Stop::usage(format!("{} {reason}", file.display()));
-    let mut text = files::text(&file, SETTINGS_CAP, Links::Followed)
+    let text = files::text(&file, SETTINGS_CAP, Links::Followed)
         .map_err(|error| unreadable(error.to_string()))?;
-    let manifest: Table =
+    let mut manifest: DocumentMut =
         text.parse().map_err(|error| unreadable(format!("is not valid TOML: {error}")))?;
-    let workspace = manifest.get("workspace").and_then(|table| table.get("dependencies"));
-    let tables = [manifest.get("dependencies"), manifest.get("dev-dependencies"), workspace];
     let mut replacements = Vec::new();
-    for (key, dependency) in tables.into_iter().filter_map(|table| table?.as_table()).flatten() {
-        let field = |name| dependency.get(name).and_then(Value::as_str);
-        let Some(old) = field("path") else { continue };
-        // Remove the version that `cargo add` writes next to the path, because cargo would reject
-        // newer versions of the toolkit.
-        if let Some(version) = field("version").filter(|_| Path::new(old).starts_with(LINK_NAME)) {
-            let path = format!("path = \"{old}\"");
-            let pinned = format!("version = \"{version}\", {path}");
-            if text.contains(&pinned) {
-                text = text.replace(&pinned, &path);
-                replacements.push((pinned, path));
+    for keys in DEPENDENCY_TABLES {
+        let Some(table) = table_at(&mut manifest, keys) else { continue };
+        for (key, dependency) in table.iter_mut() {
+            if let Some(dependency) = dependency.as_table_like_mut() {
+                replacements.extend(update_dependency(package, key.get(), dependency));
             }
-        }
-        let Some(new) = new_crate_path(package, old, field("package").unwrap_or(key)) else {
-            continue;
-        };
-        let updated = replace_string(&text, old, &new);
-        if updated != text {
-            text = updated;
-            replacements.push((old.to_owned(), new));
         }
     }
     if !replacements.is_empty() {
-        let result = Writer::open(&file).and_then(|writer| writer.write(text.as_bytes()));
-        result.map_err(exit::write_failed)?;
+        write(&file, &manifest)?;
     }
     Ok(replacements)
 }
 
+/// Updates the `dependency` that has this `key` in the manifest of `package`. Returns each
+/// replacement as a pair of the old and the new text.
+fn update_dependency(
+    package: &Path,
+    key: &str,
+    dependency: &mut dyn TableLike,
+) -> Vec<(String, String)> {
+    let field = |name| dependency.get(name).and_then(Item::as_str).map(str::to_owned);
+    let Some(old) = field("path") else { return Vec::new() };
+    let (version, name) = (field("version"), field("package"));
+    let mut replacements = Vec::new();
+    // Remove the version that `cargo add` writes next to the path, because cargo would reject newer
+    // versions of the toolkit.
+    if let Some(version) = version.filter(|_| Path::new(&old).starts_with(LINK_NAME)) {
+        dependency.remove("version");
+        let path = format!("path = \"{old}\"");
+        replacements.push((format!("version = \"{version}\", {path}"), path));
+    }
+    if let Some(new) = new_crate_path(package, &old, name.as_deref().unwrap_or(key)) {
+        set_string(dependency, "path", &new);
+        replacements.push((old, new));
+    }
+    replacements
+}
+
 /// Updates the Rust version in the `rust-toolchain.toml` of `package`, if that version cannot
-/// compile the toolkit. All other text is preserved. Returns the old and the new version.
+/// compile the toolkit. Comments and layout are preserved. Returns the old and the new version.
 ///
 /// A file that cannot be read stays as it is, because rustup explains what is wrong with it.
 pub fn update_pinned_rust(package: &Path) -> Result<Option<(String, &'static str)>> {
     let file = package.join(TOOLCHAIN_FILE);
     let text = files::text(&file, SETTINGS_CAP, Links::Followed).unwrap_or_default();
-    let Some(old) = pinned_version_if_too_old(&text) else { return Ok(None) };
+    let Ok(mut document) = text.parse::<DocumentMut>() else { return Ok(None) };
+    let Some(toolchain) = table_at(&mut document, &["toolchain"]) else { return Ok(None) };
+    let pinned = toolchain.get("channel").and_then(Item::as_str).map(str::to_owned);
+    let Some(old) = pinned.filter(|version| is_too_old(version)) else { return Ok(None) };
     let new = packaged::rust_version_to_install();
-    let text = replace_string(&text, &old, new);
-    let result = Writer::open(&file).and_then(|writer| writer.write(text.as_bytes()));
-    result.map_err(exit::write_failed)?;
+    set_string(toolchain, "channel", new);
+    write(&file, &document)?;
     Ok(Some((old, new)))
 }
 
-/// Returns the version in the text of a toolchain file, if the toolkit needs a later version.
-fn pinned_version_if_too_old(text: &str) -> Option<String> {
-    let table: Table = text.parse().ok()?;
-    let version = table.get("toolchain")?.get("channel")?.as_str()?;
-    is_too_old(version).then(|| version.to_owned())
+/// Returns the nested table to which `keys` lead, if `document` contains that table.
+fn table_at<'a>(document: &'a mut DocumentMut, keys: &[&str]) -> Option<&'a mut dyn TableLike> {
+    let root = document.as_item_mut().as_table_like_mut()?;
+    keys.iter().try_fold(root, |table, key| table.get_mut(key)?.as_table_like_mut())
 }
 
-/// Replaces each TOML string `old` in `text`, with either kind of quotes.
-fn replace_string(text: &str, old: &str, new: &str) -> String {
-    ['"', '\''].iter().fold(text.to_owned(), |text, quote| {
-        text.replace(&format!("{quote}{old}{quote}"), &format!("{quote}{new}{quote}"))
-    })
+/// Replaces the value of `key` in `table` with `text`. Keeps the comment and the spaces around the
+/// value.
+fn set_string(table: &mut dyn TableLike, key: &str, text: &str) {
+    if let Some(value) = table.get_mut(key).and_then(Item::as_value_mut) {
+        let decor = value.decor().clone();
+        *value = text.into();
+        *value.decor_mut() = decor;
+    }
+}
+
+fn write(file: &Path, document: &DocumentMut) -> Result<()> {
+    let result = Writer::open(file).and_then(|writer| writer.write(document.to_string().as_bytes()));
+    result.map_err(exit::write_failed)
 }
 
 /// Returns the new path of the toolkit's crate `name`, if the crate is no longer at the path `old`.
@@ -144,4 +164,30 @@ fn new_crate_path(package: &Path, old: &str, name: &str) -> Option<String> {
     let root = package.join(toolkit_dir);
     let new = toolkit_dir.join(toolkit::package_folder(&root, name).strip_prefix(&root).ok()?);
     has_crate(&new).then(|| new.display().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn version_is_removed_from_toolkit_dependencies_in_every_spelling() {
+        let manifest = |inline: &str, line: &str| {
+            format!(
+                "[dependencies]\n\
+                 labrt = {{ {inline}path = 'toolkit/engine/labrt' }} # The runtime.\n\
+                 own = {{ version = '1', path = 'own' }}\n\
+                 \n\
+                 [dev-dependencies.labrpc]\n\
+                 path = \"toolkit/labrpc\"\n\
+                 {line}"
+            )
+        };
+        let package = tempfile::tempdir().expect("a folder");
+        let file = package.path().join(Manifest::FILE);
+        fs::write(&file, manifest("version = '0.1.0', ", "version = '0.1.0'\n")).expect("written");
+        assert_eq!(update_paths(package.path()).expect("updated").len(), 2);
+        assert_eq!(fs::read_to_string(&file).expect("read"), manifest("", ""));
+        assert_eq!(update_paths(package.path()).expect("read"), []);
+    }
 }
