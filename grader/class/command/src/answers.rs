@@ -95,8 +95,8 @@ fn chosen_line(
     // that answer since. If the edited answer is `accept`, select the branch or commit that is
     // graded by default.
     let question = doubt.question();
-    if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
-        && let Some(new_answer) = answers.typed(id).map(|typed| choice_named(&question, typed))
+    if let Some((id, stored_answer, _)) = answers.branch_answer(&offer.repository)
+        && let Some(new_answer) = answers.typed_choice(id).map(|typed| choice_named(&question, typed))
         && new_answer != stored_answer
     {
         let line = match &offer.configured_branch {
@@ -109,7 +109,7 @@ fn chosen_line(
         };
         return Some((new_answer.to_owned(), line?));
     }
-    let is_answered = answers.decision(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
+    let is_answered = answers.branch_answer(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
     let answer =
         (!doubt.is_silent && !is_answered).then(|| answers.answer_to(doubt, question_id)).flatten();
     answer
@@ -132,7 +132,7 @@ fn record_line(
     if stored == Some(&branch_answer) {
         return false;
     }
-    answers.decide(&doubt.question(), &answer, branch_answer.clone());
+    answers.record_branch_answer(&doubt.question(), &answer, branch_answer.clone());
     ledger.branch_answers.insert(offer.repository.clone(), branch_answer);
     true
 }

@@ -157,7 +157,7 @@ impl LoadedClass {
     /// are already in the ledger and use much memory in a large class.
     fn take_account_names(&mut self) -> BTreeSet<String> {
         let uploads = std::mem::take(&mut self.roster.download.uploads).into_iter();
-        let names = uploads.map(|upload| names::of_path(&upload.name));
+        let names = uploads.map(|upload| names::from_path(&upload.name));
         names.chain(self.recorder.inboxes.keys().cloned()).collect()
     }
 
@@ -275,8 +275,8 @@ impl DecidedClass {
             ));
         }
         answers::warn_about_default_choices(answers);
-        answers.note_shared(self.decision.shared.clone());
-        Ok(answers.keep(&self.plan.out_folder)?)
+        answers.record_combined(self.decision.shared.clone());
+        Ok(answers.save(&self.plan.out_folder)?)
     }
 
     /// Saves the state of the class, including the facts that the latest grades are based on.

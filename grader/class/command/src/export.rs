@@ -111,8 +111,8 @@ impl Exports {
                 }
             };
             folders.write_summary(&importer.file(), &export.text)?;
-            export.note(facts);
-            facts.keep()?;
+            export.record_in(facts);
+            facts.save()?;
             feedback::write_files(importer, feedback_files, folders)?;
             export.warnings.iter().for_each(|warning| terminal::warn(warning));
             let scaled = export.scaled.map(|(from, to)| {

@@ -84,7 +84,7 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
             ("columns that are only copied to the summary:", Vec::new()),
         ];
         for (meaning, heading) in
-            table.headings.iter().map(|heading| (Column::of(heading), format!("`{heading}`")))
+            table.headings.iter().map(|heading| (Column::from_heading(heading), format!("`{heading}`")))
         {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),

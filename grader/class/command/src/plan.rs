@@ -267,9 +267,9 @@ impl StoredSummaries {
     /// Returns the student list in the summary of the grades folder `out`, or else the list in the
     /// summary of the `--take-over` folder.
     fn list(&self, out: &Path) -> Option<List> {
-        let previous_list = self.previous.as_ref().and_then(|class| List::of_summary(class, out));
+        let previous_list = self.previous.as_ref().and_then(|class| List::from_summary(class, out));
         previous_list
-            .or_else(|| List::of_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
+            .or_else(|| List::from_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
     }
 }
 

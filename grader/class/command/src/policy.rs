@@ -192,8 +192,8 @@ fn build_students(
             aliases: member.aliases.iter().filter(|_| has_clone).cloned().collect(),
             listed_as: member.listed_as.clone(),
             listing,
-            exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),
-            has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
+            exception: exceptions::for_submission(&exceptions, &member.id).cloned().unwrap_or_default(),
+            has_exception_line: exceptions::for_submission(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
             grace: grace::with_uncounted_lab(
                 used_grace.next().unwrap_or_default(),
@@ -250,7 +250,7 @@ fn extras_of<'a>(
 ) -> impl Iterator<Item = &'a Extras> {
     let entries = extras.iter();
     entries
-        .filter(|(name, _)| names::means(name, id) || names::is_in(name, id))
+        .filter(|(name, _)| names::refers_to(name, id) || names::is_in(name, id))
         .map(|entry| entry.1)
 }
 
@@ -334,6 +334,6 @@ fn checked_exceptions(
         had_row(id) && !leaver_ids.cover(id) && (current_ids.cover(id) || exceptions.is_empty())
     };
     let required_ids: BTreeSet<String> = exception_ids.filter(is_needed).cloned().collect();
-    exceptions::check_kept(&exceptions, &Vec::from_iter(required_ids))?;
+    exceptions::check_none_removed(&exceptions, &Vec::from_iter(required_ids))?;
     Ok((exceptions, extras))
 }

@@ -77,7 +77,7 @@ impl Recorder {
         Self {
             finder,
             old_digests,
-            workspace: Workspace::of_class(&out.join(UNPACKED)),
+            workspace: Workspace::for_class(&out.join(UNPACKED)),
             copies: CopyStore::new(&out),
             out_folder: out,
             folder: PathBuf::new(),
@@ -235,7 +235,7 @@ impl Recorder {
     }
 
     fn read_history(&self, folder: &Path, ledger: &Ledger) -> std::io::Result<History> {
-        let name = names::of_path(folder.trim_prefix(&self.folder));
+        let name = names::from_path(folder.trim_prefix(&self.folder));
         let chosen_commit = ledger.branch_answers.get(&format!("{name}/")).and_then(|ruling| {
             if let Line::Branch { commit, .. } = &ruling.chosen {
                 Some(commit.as_str())
@@ -403,7 +403,7 @@ impl Recorder {
         let work = |found: &Found<Package>| {
             let relative_path = found.path.strip_prefix(&contents.folder).unwrap_or(&found.path);
             let folder = (row_per_package && contents.found.len() > 1)
-                .then(|| names::of_path(relative_path));
+                .then(|| names::from_path(relative_path));
             Ok(Work { folder, ..self.build_work(account, found, contents.is_work, ledger)? })
         };
         let mut works: Vec<Work> = contents.found.iter().map(work).collect::<Result<_>>()?;

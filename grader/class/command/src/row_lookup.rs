@@ -1,4 +1,4 @@
-//! Finds the summary rows that a flag such as `--explain ann` refers to.
+//! SearchResult the summary rows that a flag such as `--explain ann` refers to.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ impl NamedRow<'_> {
         let ids = self
             .columns
             .iter()
-            .filter(|(heading, _)| Column::of(heading).is_some_and(Column::identifies));
+            .filter(|(heading, _)| Column::from_heading(heading).is_some_and(Column::identifies));
         let mut ids = ids.map(|(_, cell)| cell.as_str()).chain([self.id]);
         let names = name_keys(self.name.unwrap_or_default());
         name_keys(word).first().is_some_and(|letters| {
@@ -54,7 +54,7 @@ pub(crate) fn find_row_ids(
 ) -> Result<BTreeSet<String>> {
     let by_id = |name: &str| -> Vec<&str> {
         let name = names::plain(name);
-        rows.iter().map(|row| row.id).filter(|id| names::means(&name, id)).collect()
+        rows.iter().map(|row| row.id).filter(|id| names::refers_to(&name, id)).collect()
     };
     let by_name = |name: &str| -> Vec<&str> {
         rows.iter().filter(|row| row.matches_name(name)).map(|row| row.id).collect()

@@ -89,7 +89,7 @@ impl ClassState {
             Writer::open(&out.join(LEDGER_FILE)).and_then(|writer| writer.write(&bytes));
         write_result.map_err(exit::write_failed)?;
         self.facts.contents.given.clone_from(&self.ledger.statements);
-        Ok(self.facts.keep()?)
+        Ok(self.facts.save()?)
     }
 }
 

@@ -74,7 +74,7 @@ type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 /// The state of a combined question. If the same question applies to many students, the instructor
 /// sees one combined question instead of one question for each student.
 #[derive(Debug)]
-pub struct Shared {
+pub struct CombinedQuestion {
     /// The chosen answer to each per-student question, or `None` if that question is still open.
     pub choices: Vec<Option<String>>,
     /// The ID of the combined question. An answer to this ID applies to every student whose own
@@ -82,7 +82,7 @@ pub struct Shared {
     pub id: String,
 }
 
-impl Shared {
+impl CombinedQuestion {
     /// Returns the items of `rows` for the students whose question is still unanswered. `rows` must
     /// have one item for each entry of `choices`, in the same order.
     pub fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
@@ -199,7 +199,7 @@ impl Answers {
     /// Returns `question` with a new ID, which is a hash of the original ID and the strings in
     /// `facts`. Version 1.0 of the grader stored its answer under the original ID. Such an answer
     /// still applies, and is stored again under the new ID.
-    pub fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
+    pub fn extend_id(&self, question: Question, facts: &[&str]) -> Question {
         let former_id = question.id.clone();
         let question = Question { id: id_of(&[&[&*former_id], facts].concat()), ..question };
         self.add_former_id(&question, &former_id);
@@ -339,7 +339,7 @@ impl Answers {
 
     /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
     /// questions and returns `None`.
-    pub fn settle(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
+    pub fn choice_or_add_to_open(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
         let choice = self.choice(&question);
         if choice.is_none() && !open.contains(&question) {
             open.push(question);
@@ -378,7 +378,7 @@ impl Answers {
     /// Before calling this method, look up the answer to every question that the instructor may
     /// have seen. Afterwards, the `--answer` arguments no longer apply, including
     /// `--answer all=accept`.
-    pub fn keep(&mut self, out: &Path) -> Result<()> {
+    pub fn save(&mut self, out: &Path) -> Result<()> {
         let log = std::mem::take(&mut *self.lock_log());
         for (id, choice) in
             std::mem::take(&mut self.typed_choices).iter().filter(|(id, _)| *id != ALL)

@@ -20,9 +20,9 @@ pub struct Facts {
     /// The output folder of the class.
     pub(crate) out_folder: PathBuf,
     /// The current data, including changes that have not been written to the file yet.
-    pub contents: Noted,
+    pub contents: FactsFile,
     /// The data that is in the file on disk, used to detect changes.
-    on_disk: Noted,
+    on_disk: FactsFile,
     /// The output folders whose `facts.json` does not contain [`FormerDigests`] yet. Each is the
     /// folder of the whole class, or of a part of the class that was graded separately (a shard).
     unmigrated_folders: Vec<PathBuf>,
@@ -35,7 +35,7 @@ pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 /// The content of the file `facts.json`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Noted {
+pub struct FactsFile {
     /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
     /// without a submission are omitted.
     pub uploads: BTreeMap<String, String>,
@@ -106,7 +106,7 @@ impl Facts {
     /// separately.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
         let read_file = |folder: &Path| {
-            stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|reason| {
+            stored::read::<FactsFile>(&folder.join(FILE), SCHEMA).map_err(|reason| {
                 let remedy = "Restore the file from a backup, or delete it and check the \
                               submission times and exceptions yourself";
                 Error::input(format!("cannot read {reason}. {remedy}"))
@@ -117,7 +117,7 @@ impl Facts {
         let mut unmigrated_folders =
             Vec::from_iter(on_disk.former_digests.is_none().then(|| out.to_owned()));
         for shard in merged {
-            let Noted { given, former_digests, .. } = read_file(shard.as_ref())?;
+            let FactsFile { given, former_digests, .. } = read_file(shard.as_ref())?;
             unmigrated_folders.extend(former_digests.is_none().then(|| shard.as_ref().to_owned()));
             for (digest, former) in former_digests.into_iter().flatten() {
                 let digests = noted.former_digests.get_or_insert_default();
@@ -167,7 +167,7 @@ impl Facts {
     }
 
     /// Writes the facts to `facts.json` if they have changed.
-    pub fn keep(&mut self) -> Result<()> {
+    pub fn save(&mut self) -> Result<()> {
         if self.contents != self.on_disk {
             stored::write(&self.out_folder.join(FILE), SCHEMA, &self.contents)?;
             self.on_disk.clone_from(&self.contents);

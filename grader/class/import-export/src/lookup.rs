@@ -14,7 +14,7 @@ use unicode_normalization::UnicodeNormalization;
 /// Normalizes an ID for comparison. The result ignores case and leading zeros, because people
 /// change the case and spreadsheets drop leading zeros.
 pub fn key(text: &str) -> String {
-    let text = names::seen(&names::plain(text)).to_lowercase();
+    let text = names::as_displayed(&names::plain(text)).to_lowercase();
     let text = text.trim_start_matches('\'');
     let digits = text.trim_suffix(".0");
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -58,7 +58,7 @@ impl Name {
     /// Creates a `Name` from `text` and its normalized variants `loose`. Two names match exactly if
     /// their texts are equal, and loosely if they have a normalized variant in common.
     pub(crate) fn new(text: &str, loose: Vec<String>) -> Self {
-        Self { exact: names::seen(&names::plain(text)), loose }
+        Self { exact: names::as_displayed(&names::plain(text)), loose }
     }
 
     /// Creates a `Name` for an ID, a login or an email address. It also matches text that differs

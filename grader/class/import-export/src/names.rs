@@ -18,13 +18,13 @@ pub fn plain(text: &str) -> String {
 }
 
 /// Converts `path` to a string that is safe to display. A path that is not valid UTF-8 is escaped.
-pub fn of_path(path: &Path) -> String {
+pub fn from_path(path: &Path) -> String {
     let name = path.as_os_str();
     name.to_str().map_or_else(|| harmless::line(&name.as_bytes().escape_ascii().to_string()), plain)
 }
 
 /// Returns `name` as it appears on screen. Removes zero-width characters and collapses whitespace.
-pub fn seen(name: &str) -> String {
+pub fn as_displayed(name: &str) -> String {
     let is_visible = |c: &char| {
         let is_zero_width =
             matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}'..='\u{2064}' | '\u{feff}');
@@ -70,7 +70,7 @@ impl Ids<'_> {
 ///
 /// `name` may start with an apostrophe. The class summary adds an apostrophe to names that a
 /// spreadsheet would treat as a formula, such as `=ann`.
-pub fn means(name: &str, id: &str) -> bool {
+pub fn refers_to(name: &str, id: &str) -> bool {
     let is_formula = |bare: &&str| !bare.trim_start().starts_with(char::is_alphanumeric);
     let unescaped = name.strip_prefix('\'').filter(is_formula);
     is_in(id, name) || unescaped.is_some_and(|bare| is_in(id, bare))
@@ -85,17 +85,17 @@ pub fn with_slashes(class: &Path, path: &str) -> String {
 
 /// Resolves the user-supplied `path` relative to the folder `class`. A path component may differ
 /// from the name on disk in case or in Unicode normalization, if exactly one entry matches.
-pub fn folder(class: &Path, path: &str) -> PathBuf {
+pub fn resolve_path(class: &Path, path: &str) -> PathBuf {
     let exists = |path: &Path| path.symlink_metadata().is_ok();
     Path::new(path).components().fold(class.to_owned(), |folder, part| {
         let exact = folder.join(part);
         if exists(&exact) {
             return exact;
         }
-        let wanted = of_path(part.as_ref());
+        let wanted = from_path(part.as_ref());
         let names: Vec<PathBuf> = walk::entries(&folder).map(|entry| entry.relative).collect();
         let find_unique = |is_match: &dyn Fn(&str) -> bool| {
-            let mut matching = names.iter().filter(|name| is_match(&of_path(name)));
+            let mut matching = names.iter().filter(|name| is_match(&from_path(name)));
             matching.next().filter(|_| matching.next().is_none())
         };
         let found = find_unique(&|name| name == wanted)
@@ -113,10 +113,10 @@ mod tests {
     #[test]
     fn student_name_matches_the_student_folder_and_all_subfolders() {
         for (name, id) in [("ann", "ann"), ("ann", "ann/lab"), ("'@bob", "@bob"), ("'a", "'a")] {
-            assert!(means(name, id), "{name} {id}");
+            assert!(refers_to(name, id), "{name} {id}");
         }
         for (name, id) in [("ann", "anna"), ("ann/lab", "ann"), ("", "ann"), ("'ann", "ann")] {
-            assert!(!means(name, id), "{name} {id}");
+            assert!(!refers_to(name, id), "{name} {id}");
         }
     }
 
@@ -143,13 +143,13 @@ mod tests {
     fn names_with_composed_and_decomposed_unicode_accents_are_equal() {
         assert_ne!(COMPOSED, DECOMPOSED);
         assert_eq!(plain(DECOMPOSED), COMPOSED);
-        assert_eq!(of_path(DECOMPOSED.as_ref()), COMPOSED);
+        assert_eq!(from_path(DECOMPOSED.as_ref()), COMPOSED);
         for (on_disk, requested) in [(COMPOSED, DECOMPOSED), (DECOMPOSED, COMPOSED)] {
             let class = tempfile::tempdir().expect("a folder");
             let lab = class.path().join(on_disk).join("lab3");
             fs::create_dir_all(&lab).expect("made");
-            assert_eq!(folder(class.path(), &format!("{requested}/lab3")), lab);
-            assert_eq!(folder(class.path(), "Jose"), class.path().join("Jose"));
+            assert_eq!(resolve_path(class.path(), &format!("{requested}/lab3")), lab);
+            assert_eq!(resolve_path(class.path(), "Jose"), class.path().join("Jose"));
         }
     }
 
@@ -161,8 +161,8 @@ mod tests {
             fs::create_dir_all(path(name)).expect("made");
         }
         assert_eq!(with_slashes(class.path(), ".\\Ann\\Lab"), "./Ann/Lab");
-        assert_eq!(folder(class.path(), "./Ann/Lab"), path("./ann/lab"));
-        assert_eq!(folder(class.path(), "bob"), path("bob"));
-        assert_eq!(folder(class.path(), "BOB"), path("BOB"), "either of two");
+        assert_eq!(resolve_path(class.path(), "./Ann/Lab"), path("./ann/lab"));
+        assert_eq!(resolve_path(class.path(), "bob"), path("bob"));
+        assert_eq!(resolve_path(class.path(), "BOB"), path("BOB"), "either of two");
     }
 }

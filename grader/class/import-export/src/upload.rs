@@ -99,7 +99,7 @@ impl Part {
     }
 
     pub(crate) fn display_name(&self) -> String {
-        names::of_path(self.path.file_name().unwrap_or_default().as_ref())
+        names::from_path(self.path.file_name().unwrap_or_default().as_ref())
     }
 }
 

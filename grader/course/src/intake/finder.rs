@@ -1,8 +1,8 @@
-//! Finds the submissions in a folder, in any language that the class accepts.
+//! SearchResult the submissions in a folder, in any language that the class accepts.
 
 use std::path::{Path, PathBuf};
 
-use class_import_export::package::finder::{self, Finds};
+use class_import_export::package::finder::{self, SearchResult};
 use class_import_export::unpack::workspace::Workspace;
 use grader_base::interface::Find;
 use grader_go::plan::course::Course;
@@ -47,7 +47,7 @@ impl SubmissionKind {
     }
 }
 
-/// Finds the submissions in a folder for `class-import-export`, and combines incomplete
+/// SearchResult the submissions in a folder for `class-import-export`, and combines incomplete
 /// submissions with a starter.
 pub struct Finder {
     pub kind: SubmissionKind,
@@ -71,7 +71,7 @@ impl finder::Finder for Finder {
 
     /// Returns the submissions in `folder`. Unmodified starters are omitted if there are other
     /// submissions.
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Source> {
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> SearchResult<Source> {
         let is_untouched = |candidate: &Found<Source>| {
             candidate.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
         };
@@ -106,7 +106,7 @@ impl finder::Finder for Finder {
             });
         }
         if others.is_empty() {
-            return Finds {
+            return SearchResult {
                 found: starters,
                 is_work: false,
                 notes: Vec::new(),
@@ -139,18 +139,18 @@ impl finder::Finder for Finder {
                     .into(),
             );
         }
-        Finds { found: others, is_work, notes, }
+        SearchResult { found: others, is_work, notes, }
     }
 
     fn digest(&self, source: &Source) -> String {
         (self.digest)(source)
     }
 
-    fn tested(&self, source: &Source) -> Vec<PathBuf> {
+    fn tested_files(&self, source: &Source) -> Vec<PathBuf> {
         tested_files::tested_paths(source)
     }
 
-    fn overwritten(&self, source: &Source) -> Vec<PathBuf> {
+    fn overwritten_files(&self, source: &Source) -> Vec<PathBuf> {
         tested_files::overwritten_paths(source)
     }
 
@@ -158,7 +158,7 @@ impl finder::Finder for Finder {
         tested_files::is_auxiliary(file, top)
     }
 
-    fn is_given(&self, file: &Path, top: &Path) -> bool {
+    fn is_starter_file(&self, file: &Path, top: &Path) -> bool {
         let ancestors = file.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(top));
         let found = ancestors.flat_map(|ancestor| self.search_with_backends(ancestor, top, 1));
         let mut starters = found
@@ -169,17 +169,17 @@ impl finder::Finder for Finder {
                 .any(|starter| tested_files::tested_paths(&starter).iter().any(|path| path == file))
     }
 
-    fn laid_over_starter(
+    fn overlay_on_starter(
         &self,
         folder: &Path,
-        finds: &Finds<Source>,
+        finds: &SearchResult<Source>,
         workspace: &Workspace,
-    ) -> class_import_export::Result<Option<Finds<Source>>> {
+    ) -> class_import_export::Result<Option<SearchResult<Source>>> {
         let combined = self
             .combine_with_starter(folder, finds)
             .map(|overlay| overlay.write(workspace))
             .transpose()?;
-        Ok(combined.map(|(folder, note)| Finds {
+        Ok(combined.map(|(folder, note)| SearchResult {
             found: self.search_with_backends(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
@@ -216,7 +216,7 @@ impl Finder {
     /// Combines the student's files in `folder` with a starter, to form a complete package. `finds`
     /// is the result of searching `folder`. Returns `None` if `finds` already contains a complete
     /// package by the student, or if no starter fits.
-    fn combine_with_starter(&self, folder: &Path, finds: &Finds<Source>) -> Option<Overlay> {
+    fn combine_with_starter(&self, folder: &Path, finds: &SearchResult<Source>) -> Option<Overlay> {
         let untouched: Vec<&Path> = match &finds.found[..] {
             _ if folder.is_symlink() || finds.is_work => return None,
             [Found { package: Ok(source), path }] if self.is_partial(source) => {

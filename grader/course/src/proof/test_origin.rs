@@ -1,4 +1,4 @@
-//! Finds the course's file that defines a test, so that error messages can point to it.
+//! SearchResult the course's file that defines a test, so that error messages can point to it.
 
 use std::path::{Path, PathBuf};
 

@@ -108,8 +108,8 @@ impl Grading<'_> {
         if let Ok(exports) = &exports {
             exports.put_under_review(summary);
         }
-        state.answers.note_shared(decision.shared.clone());
-        state.answers.keep(&plan.out_folder)?;
+        state.answers.record_combined(decision.shared.clone());
+        state.answers.save(&plan.out_folder)?;
         summary::write(summary, folders, plan.html)?;
         let options = Options { width: Screen::Stdout.width(), color: true };
         let out = folders.folder().display();

@@ -92,7 +92,7 @@ pub(super) fn restore_former_ids(
         let paths = paths.chain(upload.parts.iter().map(|part| part.path.as_path()));
         let mut former_ids: Vec<String> = paths
             .filter_map(|path| path.strip_prefix(&recorder.folder).ok())
-            .map(names::of_path)
+            .map(names::from_path)
             .collect();
         if member.handed_in.platform == Some(Platform::Other) {
             let stems =

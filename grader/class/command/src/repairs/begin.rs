@@ -331,7 +331,7 @@ fn repair_from_edit(
 ) -> Repair {
     let mut repair = context.new_repair(original, original.root());
     let entry = context.grades.get(&original.grade.row);
-    if edit.began_as(subfolder, original.root())
+    if edit.matches_before_edit(subfolder, original.root())
         || entry.is_some_and(|entry| entry.digest == repair.upload)
     {
         return repair;

@@ -66,13 +66,13 @@ impl Answers {
 
     /// Records the unanswered questions that combine similar questions about several students.
     /// `shared` maps the ID of each combined question to the IDs of the individual questions.
-    pub fn note_shared(&self, shared: BTreeMap<String, BTreeSet<String>>) {
+    pub fn record_combined(&self, shared: BTreeMap<String, BTreeSet<String>>) {
         self.lock_log().open_combined_questions.extend(shared);
     }
 
     /// Returns the instructor's stored answer about which branch of `repository` to grade. The
     /// result contains the ID of the question, the text of the answer, and the chosen branch.
-    pub fn decision(&self, repository: &str) -> Option<(&str, &str, &BranchAnswer)> {
+    pub fn branch_answer(&self, repository: &str) -> Option<(&str, &str, &BranchAnswer)> {
         self.stored_records.iter().find_map(|(id, record)| {
             let branch_answer = record
                 .decision
@@ -85,8 +85,8 @@ impl Answers {
     /// Records the instructor's answer to a `question` about which Git branch to grade. `choice` is
     /// the text of the answer, and `branch_answer` describes the chosen branch. Replaces any
     /// earlier answer for the same repository.
-    pub fn decide(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
-        if let Some((earlier_id, ..)) = self.decision(&branch_answer.repository) {
+    pub fn record_branch_answer(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
+        if let Some((earlier_id, ..)) = self.branch_answer(&branch_answer.repository) {
             self.add_former_id(question, earlier_id);
         }
         let mut log = self.lock_log();
@@ -112,7 +112,7 @@ impl Answers {
 
     /// Returns the choice that the command line gives for the question `id`, and marks that answer
     /// as used. Ignores `all=accept`.
-    pub fn typed(&self, id: &str) -> Option<&str> {
+    pub fn typed_choice(&self, id: &str) -> Option<&str> {
         let choice = self.typed_choices.get(id)?;
         self.lock_log().used_ids.entry(id.to_owned()).or_default();
         Some(choice)
@@ -120,7 +120,7 @@ impl Answers {
 
     /// Returns the answer to the question `id`, from the command line or from the stored answers.
     /// Use this method for questions that only an earlier version of the grader asked.
-    pub fn former(&self, id: &str) -> Option<&str> {
-        self.typed(id).or_else(|| Some(&self.stored_records.get(id)?.choice))
+    pub fn choice_for_former_id(&self, id: &str) -> Option<&str> {
+        self.typed_choice(id).or_else(|| Some(&self.stored_records.get(id)?.choice))
     }
 }

@@ -7,7 +7,7 @@
 
 use reports::class::Question;
 
-use super::{Answers, Shared, id_of};
+use super::{Answers, CombinedQuestion, id_of};
 
 impl Answers {
     /// Looks up the answers to `parts`, which are similar questions about one student each. The
@@ -15,7 +15,7 @@ impl Answers {
     ///
     /// Earlier versions of the grader stored one answer for all of these questions. The ID of that
     /// answer is the hash of `former_facts`.
-    pub fn share(&self, parts: &[Question], former_facts: &[&str]) -> Shared {
+    pub fn combine(&self, parts: &[Question], former_facts: &[&str]) -> CombinedQuestion {
         let former_id = id_of(former_facts);
         let is_new = |part: &&Question| !self.stored_records.contains_key(&part.id);
         let shown_id = combined_id(parts.iter().filter(is_new));
@@ -44,7 +44,7 @@ impl Answers {
             self.lock_log().records.get_mut(&part.id)?.asked_as = asked_as;
             Some(choice)
         };
-        let shared = Shared { choices: parts.iter().map(choose).collect(), id: String::new() };
+        let shared = CombinedQuestion { choices: parts.iter().map(choose).collect(), id: String::new() };
         let open_combined_questions = shared.open(parts);
         let id = combined_id(open_combined_questions.iter().copied());
         if open_combined_questions.len() > 1 {
@@ -53,7 +53,7 @@ impl Answers {
                 open_combined_questions.iter().map(|part| part.id.clone()).collect(),
             );
         }
-        Shared { id, ..shared }
+        CombinedQuestion { id, ..shared }
     }
 }
 

@@ -56,7 +56,7 @@ pub struct Export {
 impl Export {
     /// Adds this export to the history of exports in `facts`, so that later exports know which
     /// grades the grader wrote.
-    pub fn note(&self, facts: &mut Facts) {
+    pub fn record_in(&self, facts: &mut Facts) {
         let columns = facts.contents.exports.entry(self.importer.file()).or_default();
         columns.insert(self.column.clone(), self.history.clone());
     }

@@ -257,7 +257,7 @@ impl ExportHistory {
         let part = |(id, old): &&(&String, &String)| {
             ask(&[column, id, old, current.get(*id).unwrap_or(&all_uploads_hash)])
         };
-        let shared = answers.share(&changed.iter().map(part).collect::<Vec<_>>(), &all_facts);
+        let shared = answers.combine(&changed.iter().map(part).collect::<Vec<_>>(), &all_facts);
         is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
     }
 
@@ -290,7 +290,7 @@ impl ExportHistory {
         };
         let parts: Vec<Question> = foreign.iter().map(part).collect();
         let shared =
-            answers.share(&parts, &[column, &foreign.iter().map(fact).collect::<String>()]);
+            answers.combine(&parts, &[column, &foreign.iter().map(fact).collect::<String>()]);
         let open = shared.open(foreign).len();
         let combined = (open > 1 && open * 2 > wanted.len()).then(|| {
             let text = format!(

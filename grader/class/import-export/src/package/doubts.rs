@@ -323,7 +323,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         found.get(1)?;
         let to_option = |package: &Found<F::Package>| {
             let relative =
-                names::of_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
+                names::from_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
             let name = if relative.is_empty() { ".".to_owned() } else { harmless::line(&relative) };
             let hash = question_digest(package, self.finder);
             GradingOption {

@@ -21,18 +21,18 @@ pub trait Finder: Sync {
 
     /// Returns the submissions in `folder` and in its subfolders, at most `depth` levels down.
     /// Symlinks are followed only if their target is inside `root`.
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> SearchResult<Self::Package>;
 
     /// Returns the digest that identifies the content of `package` in the records of the class.
     fn digest(&self, package: &Self::Package) -> String;
 
     /// Returns the canonical paths of the source files of `package` that the tests run.
-    fn tested(&self, package: &Self::Package) -> Vec<PathBuf>;
+    fn tested_files(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns the files of `package` in which the student wrote code, but which the course
     /// overwrites with its own files before testing. These files are not tested. The instructor
     /// also cannot choose to test them in place of another file.
-    fn overwritten(&self, package: &Self::Package) -> Vec<PathBuf>;
+    fn overwritten_files(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns `true` if `file` in the folder `top` is a test, a tool or a library, and therefore
     /// not a solution.
@@ -40,7 +40,7 @@ pub trait Finder: Sync {
 
     /// Returns `true` if `file` in the folder `top` is an unchanged file from the starter code that
     /// the course gave to the students.
-    fn is_given(&self, file: &Path, top: &Path) -> bool;
+    fn is_starter_file(&self, file: &Path, top: &Path) -> bool;
 
     /// Builds a complete package for a student who uploaded only individual source files. The
     /// package is a copy of the course's starter code in `workspace`. The student's files from
@@ -48,17 +48,17 @@ pub trait Finder: Sync {
     ///
     /// `finds` is the result of searching `folder`. Returns `None` if no package is built, for
     /// example because none of the files belongs in the starter code.
-    fn laid_over_starter(
+    fn overlay_on_starter(
         &self,
         folder: &Path,
-        finds: &Finds<Self::Package>,
+        finds: &SearchResult<Self::Package>,
         workspace: &Workspace,
-    ) -> Result<Option<Finds<Self::Package>>>;
+    ) -> Result<Option<SearchResult<Self::Package>>>;
 }
 
 /// The result of searching one folder for submissions.
 #[derive(Clone, Debug)]
-pub struct Finds<S> {
+pub struct SearchResult<S> {
     /// The submissions that were found. If there are none, contains one entry with the reason.
     pub found: Vec<Found<S>>,
     /// Whether the submissions are the student's work. False for the course's unchanged starter
@@ -68,7 +68,7 @@ pub struct Finds<S> {
     pub notes: Vec<String>,
 }
 
-impl<S> Finds<S> {
+impl<S> SearchResult<S> {
     /// Returns `true` if at least one submission was found.
     pub fn has_any(&self) -> bool {
         self.found.iter().any(|entry| entry.package.is_ok())

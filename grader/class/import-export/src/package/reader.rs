@@ -64,7 +64,7 @@ impl<F: Finder> Reader<'_, F> {
         workspace: &Workspace,
     ) -> Result<UploadContents<F::Package>> {
         let mut doubts =
-            DoubtCollector::new(self.finder, self.assumptions, names::of_path(&upload.name));
+            DoubtCollector::new(self.finder, self.assumptions, names::from_path(&upload.name));
         let mut search = Search::new(self.finder, workspace);
         search.failures.extend(upload.rejection_reason.clone());
         let attempts = upload.attempts();
@@ -145,7 +145,7 @@ impl<F: Finder> Reader<'_, F> {
 }
 
 impl<S> UploadContents<S> {
-    /// Finds the Git repository in `upload` that contains the package at `index`. Returns the root
+    /// SearchResult the Git repository in `upload` that contains the package at `index`. Returns the root
     /// of the repository and the path of the package in the original upload.
     pub fn repository(&self, upload: &Upload, index: usize) -> Option<(PathBuf, PathBuf)> {
         let is_top =

@@ -15,7 +15,7 @@ use confine::walk;
 use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
-use super::finder::{Finder, Finds, Gradable, question_digest};
+use super::finder::{Finder, SearchResult, Gradable, question_digest};
 use crate::file_name::without_copy_number;
 use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{self, Extraction, Usage};
@@ -60,7 +60,7 @@ pub(crate) struct Location {
 #[derive(Clone, Debug)]
 pub(crate) struct Candidate<S> {
     pub(crate) location: Location,
-    pub(crate) finds: Finds<S>,
+    pub(crate) finds: SearchResult<S>,
 }
 
 impl<S: Gradable> Candidate<S> {
@@ -137,7 +137,7 @@ impl<'a, F: Finder> Search<'a, F> {
             .partition(|candidate| candidate.finds.is_work);
         for Candidate { location, finds } in without_work {
             let workspace = self.next_workspace("laid");
-            match self.finder.laid_over_starter(&location.folder, &finds, &workspace)? {
+            match self.finder.overlay_on_starter(&location.folder, &finds, &workspace)? {
                 Some(finds) => {
                     with_work.push(Candidate {
                         location: Location { has_single_files: true, ..location },
@@ -321,7 +321,7 @@ impl<'a, F: Finder> Search<'a, F> {
     }
 
     /// Returns the submissions in `location`, and the folder depth that was searched.
-    fn find_submissions(&self, location: &Location) -> (Finds<F::Package>, usize) {
+    fn find_submissions(&self, location: &Location) -> (SearchResult<F::Package>, usize) {
         let finds = self.finder.all(&location.folder, &location.root, INITIAL_SEARCH_DEPTH);
         if finds.is_work {
             return (finds, INITIAL_SEARCH_DEPTH);

@@ -1,4 +1,4 @@
-//! Finds the files in an upload that could be student work but are not tested.
+//! SearchResult the files in an upload that could be student work but are not tested.
 //!
 //! If the upload contains a submission, a source file in the same language is reported, even from
 //! inside an archive. A file is not reported if it is a copy of a tested file, was given to the
@@ -68,8 +68,8 @@ impl TestedFiles {
     fn new<F: Finder>(best: &Candidate<F::Package>, finder: &F) -> Self {
         let packages = best.finds.found.iter().filter_map(|found| found.package.as_ref().ok());
         let overwritten: BTreeSet<PathBuf> =
-            packages.clone().flat_map(|package| finder.overwritten(package)).collect();
-        let files = packages.flat_map(|package| finder.tested(package));
+            packages.clone().flat_map(|package| finder.overwritten_files(package)).collect();
+        let files = packages.flat_map(|package| finder.tested_files(package));
         Self {
             files: files.filter(|file| !overwritten.contains(file)).collect(),
             is_work: best.finds.is_work,
@@ -136,10 +136,10 @@ impl TestedFiles {
             }
             FileKind::Unknown => self.has_package || search.has_opened(file),
         };
-        !is_ignored && !finder.is_given(file, top)
+        !is_ignored && !finder.is_starter_file(file, top)
     }
 
-    /// Finds the tested file of which `file` is another version. Marks `file` as unrelated if there
+    /// SearchResult the tested file of which `file` is another version. Marks `file` as unrelated if there
     /// is no such file, and `file` cannot be a solution.
     fn relate(&self, mut file: Untested, kind: FileKind) -> Untested {
         if let FileKind::Source(language) = kind
@@ -199,9 +199,9 @@ fn collect_files<F: Finder>(
             let name = match file.strip_prefix(&top) {
                 Ok(_) if file == top => root.name.clone(),
                 Ok(relative) if archives.contains(&root.path) => {
-                    format!("{}/{}", root.name, names::of_path(relative))
+                    format!("{}/{}", root.name, names::from_path(relative))
                 }
-                relative => names::of_path(relative.unwrap_or(&file)),
+                relative => names::from_path(relative.unwrap_or(&file)),
             };
             if kind == FileKind::Archive
                 && let Some(path) = search.unpack_without_search(&file)?

@@ -1,4 +1,4 @@
-//! Finds alternative versions of tested files, such as `raft_old.py`, and builds a package that
+//! SearchResult alternative versions of tested files, such as `raft_old.py`, and builds a package that
 //! uses those versions.
 //!
 //! A file is an alternative version of a tested file in three cases:
@@ -35,7 +35,7 @@ pub(crate) fn matches_tested_file<F: Finder>(
     finder: &F,
 ) -> bool {
     let packages = package.finds.found.iter().filter_map(|found| found.package.as_ref().ok());
-    let tested: Vec<PathBuf> = packages.flat_map(|package| finder.tested(package)).collect();
+    let tested: Vec<PathBuf> = packages.flat_map(|package| finder.tested_files(package)).collect();
     let is_tested = |file: &PathBuf| tested.iter().any(|other| is_named_after(file, other));
     files_below(&single_files.location.folder).iter().filter(|file| is_source(file)).any(is_tested)
 }

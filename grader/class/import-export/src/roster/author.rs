@@ -73,7 +73,7 @@ impl<'a> Author<'a> {
 
     /// Returns the author's ID, and the author's name unless it equals the ID.
     fn id_and_name(&self) -> (String, Option<&str>) {
-        let Some(person) = self.person else { return (names::of_path(&self.upload.name), None) };
+        let Some(person) = self.person else { return (names::from_path(&self.upload.name), None) };
         let id = names::plain(&person.id);
         let name = person.name.as_deref().filter(|name| *name != id);
         (id, name)

@@ -34,13 +34,13 @@ impl Target {
         let written = names::with_slashes(folder, list.table.cell(row, Column::Path)?);
         let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
         let is_inside = Path::new(&written).components().all(is_down);
-        let path: PathBuf = names::folder(folder, &written).components().collect();
-        let name = names::of_path(path.trim_prefix(folder));
+        let path: PathBuf = names::resolve_path(folder, &written).components().collect();
+        let name = names::from_path(path.trim_prefix(folder));
         Some(Self { path, is_inside, name })
     }
 }
 
-/// Finds the uploads of a download by their paths.
+/// SearchResult the uploads of a download by their paths.
 struct UploadsByPath<'a> {
     download: &'a Download,
     /// The index of each upload, keyed by the path of the upload and by the paths of its parts.

@@ -61,7 +61,7 @@ impl Enrolment {
     /// that account name, an apostrophe is appended to the name.
     pub(super) fn register_account(&mut self, upload: &Upload, root: Option<PathBuf>) -> String {
         let first_path = |upload: &Upload| upload.parts.first().map(|part| part.path.clone());
-        let mut name = names::of_path(&upload.name);
+        let mut name = names::from_path(&upload.name);
         while self
             .inboxes
             .get(&name)
@@ -100,7 +100,7 @@ impl Enrolment {
         author: &Author<'_>,
         question: Option<&Question>,
     ) -> Member {
-        let mut member = self.new_member(names::of_path(&author.upload.name), author.upload, None);
+        let mut member = self.new_member(names::from_path(&author.upload.name), author.upload, None);
         member.questions.extend(question.cloned());
         member.is_author = author.upload.people.first() == author.person;
         add_author_details(&mut member, author);
@@ -134,13 +134,13 @@ impl Enrolment {
         loop {
             let mut count = BTreeMap::<String, usize>::new();
             for member in &self.members {
-                *count.entry(names::seen(&member.id)).or_default() += 1;
+                *count.entry(names::as_displayed(&member.id)).or_default() += 1;
             }
             if count.len() == self.members.len() {
                 return;
             }
             let mut hashes = BTreeSet::new();
-            for member in self.members.iter_mut().filter(|entry| count[&names::seen(&entry.id)] > 1)
+            for member in self.members.iter_mut().filter(|entry| count[&names::as_displayed(&entry.id)] > 1)
             {
                 let path = member.upload_paths.first().map(|path| path.as_os_str().as_bytes());
                 let mut hash = xxh3_64(path.unwrap_or_default());

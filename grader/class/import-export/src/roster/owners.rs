@@ -99,7 +99,7 @@ impl OwnerResolver<'_> {
         if parts.len() <= MAX_SEPARATE_GROUP_QUESTIONS {
             return;
         }
-        let shared = self.answers.share(&parts, &[]);
+        let shared = self.answers.combine(&parts, &[]);
         let cause = if has_groups {
             "the roster or the column `group` has no groups with these names"
         } else {
@@ -135,7 +135,7 @@ impl OwnerResolver<'_> {
         let contents = [Some(index), rival].into_iter().flatten();
         let contents: String = contents.map(|index| self.authors[index].upload.content()).collect();
         let prompt = question(Topic::Student, &["whose", &self.authors[index].key()], text);
-        let mut prompt = self.answers.resting_on(prompt, &[&contents]);
+        let mut prompt = self.answers.extend_id(prompt, &[&contents]);
         if let Some(student) = prefix_line.map(|line| &self.students[line]) {
             prompt.answers.push(answer(
                 student,
@@ -358,7 +358,7 @@ impl OwnerResolver<'_> {
                     "record that this student submitted nothing",
                 );
                 let mut prompt =
-                    self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
+                    self.answers.extend_id(prompt, &[&self.authors[index].upload.content()]);
                 prompt.answers.insert(
                     0,
                     named_answer(
@@ -370,7 +370,7 @@ impl OwnerResolver<'_> {
                 // Earlier versions asked this question even for a team whose name is always spelled
                 // the same. The answers that those versions stored still apply.
                 let choice = if is_exact {
-                    Some(self.answers.former(&prompt.id).unwrap_or("partner").to_owned())
+                    Some(self.answers.choice_for_former_id(&prompt.id).unwrap_or("partner").to_owned())
                 } else {
                     self.answers.choice(&prompt)
                 };
@@ -419,6 +419,6 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
         "single-row",
         "keep a single row for the upload",
     );
-    let prompt = answers.resting_on(prompt, &[&author.upload.content()]);
+    let prompt = answers.extend_id(prompt, &[&author.upload.content()]);
     answers.choice(&prompt).is_none().then_some(prompt)
 }

@@ -114,8 +114,8 @@ impl<F: Finder> RosterReader<'_, F> {
                         "keep the current score",
                     );
                     let content = content::hash(&download.folder.join(file));
-                    let question = self.answers.resting_on(question, &[&content]);
-                    self.answers.settle(question, &mut member.questions);
+                    let question = self.answers.extend_id(question, &[&content]);
+                    self.answers.choice_or_add_to_open(question, &mut member.questions);
                 }
             }
         }

@@ -107,7 +107,7 @@ pub(super) fn normalize_heading(heading: &str) -> String {
 
 impl Column {
     /// Returns the meaning of `heading`, or `None` if the heading is not recognized.
-    pub fn of(heading: &str) -> Option<Self> {
+    pub fn from_heading(heading: &str) -> Option<Self> {
         let normalized = normalize_heading(heading);
         let has_heading =
             |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == normalized);

@@ -69,7 +69,7 @@ impl Table {
     fn from_grids(mut grids: Vec<Grid>, mut remarks: Vec<String>) -> Result<Self> {
         let heading_score = |row: &Row| {
             let meanings: Vec<Column> =
-                row.cells.iter().filter_map(|cell| Column::of(cell)).collect();
+                row.cells.iter().filter_map(|cell| Column::from_heading(cell)).collect();
             // Break ties by the number of filled cells, so that a title line such as "Name" loses
             // against the headings `id,section`.
             let filled = row.cells.iter().filter(|cell| !cell.is_empty()).count();
@@ -157,7 +157,7 @@ impl Table {
 
     fn set_headings(&mut self, headings: &[String]) -> Result<()> {
         for (index, heading) in headings.iter().enumerate() {
-            let (mut name, meaning) = (harmless::line(heading), Column::of(heading));
+            let (mut name, meaning) = (harmless::line(heading), Column::from_heading(heading));
             let is_taken = self.headings.iter().any(|other| other.eq_ignore_ascii_case(&name));
             ensure!(
                 !is_taken || meaning.is_none(),

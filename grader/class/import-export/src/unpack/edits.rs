@@ -184,7 +184,7 @@ impl Edit {
     /// If no hashes were recorded before the edit, the files cannot be compared. The result is then
     /// `true` only if both folders have the same path and were unpacked from the same version of
     /// the source.
-    pub fn began_as(&self, inside: &Path, today: &Path) -> bool {
+    pub fn matches_before_edit(&self, inside: &Path, today: &Path) -> bool {
         let Some(before) = &self.before else {
             let has_same_source =
                 read_record(&self.folder).is_some_and(|record| record.0 == self.stamp);

@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn shrinking_an_uploaded_archive_does_not_change_the_unpacked_files() {
         let folder = tempfile::tempdir().expect("a folder");
-        let workspace = Workspace::of_class(&folder.path().join("unpacked"));
+        let workspace = Workspace::for_class(&folder.path().join("unpacked"));
         let store = workspace.shared_files.as_ref().expect("a store");
         let toolkit_inodes = ["ann.zip", "bob.tar"].map(|name| {
             let file = folder.path().join(name);

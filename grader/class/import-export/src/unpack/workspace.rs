@@ -41,7 +41,7 @@ impl Workspace {
 
     /// Creates the workspace of a class in `folder`. In this workspace, manual edits are saved
     /// before a folder is unpacked again.
-    pub fn of_class(folder: &Path) -> Self {
+    pub fn for_class(folder: &Path) -> Self {
         Self { root: Some(files::absolute(folder)), ..Self::with_shared_toolkit(folder) }
     }
 
@@ -224,11 +224,11 @@ impl Edit {
     ) -> bool {
         let parent = self.folder.parent().unwrap_or(&self.folder);
         if workspace.path().canonicalize().is_ok_and(|root| root != parent) {
-            return package.starts_with(parent) && self.began_as("".as_ref(), &self.folder);
+            return package.starts_with(parent) && self.matches_before_edit("".as_ref(), &self.folder);
         }
         path.iter().next().is_some_and(|item| {
             aliases.contains(&lookup::key(&item.to_string_lossy()))
-                && self.began_as(item.as_ref(), &self.folder.join(item))
+                && self.matches_before_edit(item.as_ref(), &self.folder.join(item))
         })
     }
 }
