@@ -7,10 +7,6 @@ use std::path::{Path, PathBuf};
 pub trait Gradable: Clone + Debug + Send + Sync {
     /// Returns the folder of the submission.
     fn path(&self) -> &Path;
-
-    /// Returns a hash of all files that are used from the submission. If there is no submission,
-    /// returns a hash of the reason.
-    fn digest(found: Result<&Self, &NoPackage>) -> String;
 }
 
 /// A folder that contains a submission, or that was expected to contain one.

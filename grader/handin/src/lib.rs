@@ -1,5 +1,5 @@
 //! Determines which files of an upload belong to the submission. Both a single run and the grading
-//! of a class use this crate. The crate is internal, and `classroom` re-exports its public items.
+//! of a class use this crate. The crate is internal to the `grader` command.
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -78,7 +78,7 @@ fn restore_copy(recorder: &Recorder, name: &str, digest: &str) -> Result<Package
 /// Returns whether `digest` is the digest of `package`. Also accepts the digest that grader version
 /// 1.1 or earlier computed for the package.
 fn has_digest(recorder: &Recorder, package: &Package, digest: &str) -> bool {
-    let current = build::digest(Ok(package));
+    let current = build::digest(package);
     current == digest || recorder.old_digests.has_legacy_digest(&current, digest)
 }
 

@@ -158,10 +158,6 @@ impl handin::Gradable for Source {
     fn path(&self) -> &Path {
         (**self).path()
     }
-
-    fn digest(source: Result<&Self, &handin::NoPackage>) -> String {
-        super::digest(source)
-    }
 }
 
 impl Buildable for Package {

@@ -93,7 +93,7 @@ use sha2::{Digest, Sha256};
 use crate::embedded;
 use crate::exit::{Result, SETUP, Stop, USAGE};
 use crate::lab::Labs;
-use crate::package::{NoPackage, Package};
+use crate::package::Package;
 use crate::plan::BaseConfig;
 use crate::plan::command::ServerSpec;
 use crate::plan::select::Selection;
@@ -139,10 +139,8 @@ fn apply_course_changes(mut harness: Harness, settings: &BuildSettings) -> Resul
 /// Returns the inputs that affect the results of `harness`, such as a hash of the submission. Each
 /// key is a descriptive name. The values do not depend on the machine.
 pub(crate) fn run_inputs(harness: &Harness, source: &Source) -> BTreeMap<String, String> {
-    let base_inputs = [
-        ("the submission's content", digest(Ok(source))),
-        ("the toolkit", embedded::folder_name()),
-    ];
+    let base_inputs =
+        [("the submission's content", digest(source)), ("the toolkit", embedded::folder_name())];
     let isolation = harness.isolation.filter(|level| *level != Isolation::Full);
     let inputs =
         base_inputs.into_iter().chain(isolation.map(|level| ("--isolation", level.to_string())));
@@ -150,13 +148,9 @@ pub(crate) fn run_inputs(harness: &Harness, source: &Source) -> BTreeMap<String,
     inputs.map(|(name, content)| (name.to_owned(), content)).collect()
 }
 
-/// Returns a hash of the submission's files that are used for grading. If `source` is an error,
-/// hashes the reason why no submission was found.
-pub fn digest(source: Result<&Source, &NoPackage>) -> String {
-    digest_by(|hash| match source {
-        Ok(source) => source.hash(hash),
-        Err(NoPackage(reason)) => grader_base::interface::add(hash, reason),
-    })
+/// Returns a hash of the submission's files that are used for grading.
+pub fn digest(source: &Source) -> String {
+    digest_by(|hash| source.hash(hash))
 }
 
 /// Calls `fill` with a new SHA-256 hasher, and returns the first 16 bytes of the hash in

@@ -116,7 +116,7 @@ fn build_key(text: &str, servers: &ServerSpec, builder: &RustBuilder<'_>) -> Str
         let program = resolution.command.program.canonicalize().ok()?;
         Some((program.metadata().ok()?.modified().ok()?, program))
     });
-    let sources = super::digest(Ok(&Source::Command(servers.clone())));
+    let sources = super::digest(&Source::Command(servers.clone()));
     format!("{sources}-{:016x}", xxh3_64(format!("{compilers:?}").as_bytes()))
 }
 

@@ -189,8 +189,7 @@ impl finder::Finder for Finder {
 
 impl Finder {
     pub fn new(kind: SubmissionKind, starters: Starters) -> Self {
-        let digest = Box::new(|source: &Source| build::digest(Ok(source)));
-        Self { kind, starters, digest, finds_nested_servers: false }
+        Self { kind, starters, digest: Box::new(build::digest), finds_nested_servers: false }
     }
 
     /// Returns whether `source` is a starter in which no source file was changed.

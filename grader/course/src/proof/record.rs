@@ -66,7 +66,7 @@ impl ResultCache {
         let environment = proof.environment;
         let TestPlan { explore, environment: run_environment, .. } = proof.tests;
         let control = |control: &Control| {
-            let digest = build::digest(Ok(&control.source));
+            let digest = build::digest(&control.source);
             json!([control.role.name(), control.folder.to_string_lossy(), digest])
         };
         let course = hash(json!({

@@ -76,7 +76,7 @@ impl OldDigests {
     /// Returns the digest of `source`. If an older toolkit version computed a different digest for
     /// the same content, returns that legacy digest.
     fn digest(&self, source: &Source) -> String {
-        let current = build::digest(Ok(source));
+        let current = build::digest(source);
         let folder = source.path().to_string_lossy().into_owned();
         let legacy_time =
             self.legacy_write_time.filter(|time| !has_undetected_change(source, *time));
