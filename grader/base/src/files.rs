@@ -3,7 +3,9 @@
 //! Use [`text`] and [`bytes`] to read the files of a submission, and files that the user specifies.
 //! Both functions enforce a size limit.
 
-use std::io::{self, Write};
+use std::fs::Permissions;
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 pub use confine::files::{Links, bytes, text};
@@ -57,11 +59,19 @@ pub fn write_if_changed(file: &Path, contents: impl AsRef<[u8]>) -> io::Result<b
     if std::fs::read(file).is_ok_and(|old_contents| old_contents == contents.as_ref()) {
         return Ok(false);
     }
-    let folder = file.parent().unwrap_or(Path::new("."));
-    let mut temp_file = tempfile::NamedTempFile::new_in(folder)?;
-    temp_file.write_all(contents.as_ref())?;
-    temp_file.persist(file)?;
+    replace(file, contents.as_ref(), 0o600)?;
     Ok(true)
+}
+
+/// Atomically creates or replaces `file`, with these `contents` and the permissions `mode`. If
+/// `file` is a symlink, replaces the symlink and not its target.
+pub fn replace(file: &Path, mut contents: impl Read, mode: u32) -> io::Result<()> {
+    let mut temp_file = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(Path::new(".")))?;
+    io::copy(&mut contents, &mut temp_file)?;
+    temp_file.as_file().set_permissions(Permissions::from_mode(mode))?;
+    // Close the file before renaming it, because a file that is open for writing cannot be
+    // executed.
+    Ok(temp_file.into_temp_path().persist(file)?)
 }
 
 impl From<handin::Error> for Stop {

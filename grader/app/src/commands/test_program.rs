@@ -1,10 +1,8 @@
 //! Implements `grader test-program`. When a student runs `cargo test`, the crate `labtest` calls
 //! this command to get the program that runs the tests.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::{env, io};
+use std::{env, fs, io};
 
 use grader_base::cache;
 use protocol::test_setup::{LINKED_MARKER, SETUP_MARKER, TestSetup};
@@ -15,7 +13,7 @@ use crate::build::builder::RustBuilder;
 use crate::build::{self, features};
 use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop, USAGE};
-use crate::files::write_if_changed;
+use crate::files::{self, write_if_changed};
 use crate::lab::course;
 use crate::machine;
 use crate::package::Package;
@@ -122,11 +120,7 @@ fn write_launcher(
          {start}\n",
         quoted(&setup_file.to_string_lossy())?
     );
-    // Close the file before it gets its final name, because an open script cannot be executed.
-    let temp_path = tempfile::NamedTempFile::new_in(&folder)?.into_temp_path();
-    fs::write(&temp_path, text)?;
-    fs::set_permissions(&temp_path, Permissions::from_mode(0o755))?;
     let script = folder.join("tests");
-    temp_path.persist(&script)?;
+    files::replace(&script, text.as_bytes(), 0o755)?;
     Ok(script)
 }

@@ -1,9 +1,9 @@
 //! Records the checksum of a large file, such as a program or a library, in a hidden file next to
 //! it.
 
-use std::fs::{self, Metadata, Permissions};
-use std::io::{self, Read, Write};
-use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::fs::{self, Metadata};
+use std::io::{self, Read};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
@@ -102,10 +102,7 @@ impl Record {
 /// Atomically replaces `file` with `text` that all users can read. Does not follow a symlink,
 /// because a sandboxed compiler may have written to the folder.
 pub(super) fn replace_file(file: &Path, text: &str) -> io::Result<()> {
-    let mut new_file = tempfile::NamedTempFile::new_in(file.with_file_name(""))?;
-    new_file.write_all(text.as_bytes())?;
-    new_file.as_file().set_permissions(Permissions::from_mode(0o644))?;
-    Ok(new_file.persist(file).map(drop)?)
+    crate::files::replace(file, text.as_bytes(), 0o644)
 }
 
 pub(super) fn record_path(file: &Path) -> PathBuf {

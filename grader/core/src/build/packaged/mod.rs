@@ -13,9 +13,8 @@
 pub mod crates;
 pub mod write;
 
-use std::fs::{self, File, Permissions};
+use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Once, OnceLock};
@@ -154,20 +153,14 @@ fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()
 
 /// Extracts the zip entry `name` to `file`, unless `file` already has the right checksum.
 fn unpack_entry(archive: &mut ZipArchive<File>, name: &str, file: &Path) -> anyhow::Result<()> {
-    let mut entry = archive.by_name(name)?;
+    let entry = archive.by_name(name)?;
     if checksum(file).is_ok_and(|sum| sum == entry.crc32()) {
         // Ignore errors, because a read-only cache can still provide the file.
         let _ = cache::record_checksum(file);
         return Ok(());
     }
-    let folder = file.parent().unwrap_or(file);
-    fs::create_dir_all(folder)?;
-    let mut temp_file = tempfile::NamedTempFile::new_in(folder)?;
-    io::copy(&mut entry, &mut temp_file)?;
-    temp_file.as_file().set_permissions(Permissions::from_mode(0o755))?;
-    // Close the file before renaming it, because a file that is open for writing cannot be
-    // executed.
-    temp_file.into_temp_path().persist(file)?;
+    fs::create_dir_all(file.parent().unwrap_or(file))?;
+    grader_base::files::replace(file, entry, 0o755)?;
     Ok(cache::record_checksum(file)?)
 }
 
