@@ -256,7 +256,7 @@ impl<'a> StudentIndex<'a> {
             }
         }
         let name =
-            |entry: &Cow<'_, Member>| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
+            |entry: &Member| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
         let by_name = NameIndex::from_names(entries.iter().map(name));
         let mut aliases = entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.id]));
         let has_emails = aliases.any(|alias| alias.contains('@'));

@@ -222,7 +222,7 @@ fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
 
 /// Returns the SHA-256 checksum of `contents` as a hex string. For text, ignores the byte order
 /// mark, line endings and trailing whitespace, because git and editors change these automatically.
-fn checksum(contents: &[u8]) -> String {
+pub(super) fn checksum(contents: &[u8]) -> String {
     let sum = match str::from_utf8(contents) {
         Ok(text) => {
             let lines = text.trim_start_matches('\u{feff}').trim_end().lines().map(str::trim_end);

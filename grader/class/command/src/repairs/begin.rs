@@ -104,9 +104,14 @@ impl<'a> RepairContext<'a> {
 }
 
 impl OriginalWork<'_> {
+    /// Returns the folder of the submission's package.
+    fn folder(&self) -> &Path {
+        self.counted.work.path.as_ref()
+    }
+
     /// Returns the folder that contains all files of the submission.
     fn root(&self) -> &Path {
-        self.package.as_ref().map_or(self.counted.work.path.as_ref(), snapshot::root_folder)
+        self.package.as_ref().map_or(self.folder(), snapshot::root_folder)
     }
 }
 
@@ -299,7 +304,7 @@ fn apply_loose_file_edits<'a>(
     edit: &'a Edit,
     context: &RepairContext<'_>,
 ) -> Option<(Files, Vec<&'a String>)> {
-    let (package, aliases) = (Path::new(&original.counted.work.path), &original.member.aliases);
+    let (package, aliases) = (original.folder(), &original.member.aliases);
     let is_from_upload = |path: &&String| {
         edit.is_of_upload(path.as_ref(), package, aliases, &context.recorder.workspace)
     };
