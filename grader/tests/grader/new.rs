@@ -264,7 +264,8 @@ error: cannot create `/proc/my-raft`: No such file or directory (os error 2) at 
 fn link_command_updates_a_pinned_rust_version_only_if_it_is_too_old() {
     let dir = TestDir::new();
     dir.plain_grader("new raft my-raft").assert().success();
-    let toolchain = |channel: &str| format!("# Ours.\n[toolchain]\nchannel = \"{channel}\" # Pinned.\n");
+    let toolchain =
+        |channel: &str| format!("# Ours.\n[toolchain]\nchannel = \"{channel}\" # Pinned.\n");
     let minimum = env!("CARGO_PKG_RUST_VERSION");
     for (before, after) in
         [("1.95.0", minimum), (minimum, minimum), ("1.999.0", "1.999.0"), ("stable", "stable")]

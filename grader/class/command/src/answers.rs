@@ -96,7 +96,8 @@ fn chosen_line(
     // graded by default.
     let question = doubt.question();
     if let Some((id, stored_answer, _)) = answers.branch_answer(&offer.repository)
-        && let Some(new_answer) = answers.typed_choice(id).map(|typed| choice_named(&question, typed))
+        && let Some(new_answer) =
+            answers.typed_choice(id).map(|typed| choice_named(&question, typed))
         && new_answer != stored_answer
     {
         let line = match &offer.configured_branch {
@@ -109,7 +110,8 @@ fn chosen_line(
         };
         return Some((new_answer.to_owned(), line?));
     }
-    let is_answered = answers.branch_answer(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
+    let is_answered =
+        answers.branch_answer(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
     let answer =
         (!doubt.is_silent && !is_answered).then(|| answers.answer_to(doubt, question_id)).flatten();
     answer

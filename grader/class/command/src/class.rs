@@ -24,7 +24,8 @@ use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
 use crate::{
-    answers, canvas_files, checks, downloads, export, old_classes, other_folders, policy, rulings, terminal,
+    answers, canvas_files, checks, downloads, export, old_classes, other_folders, policy, rulings,
+    terminal,
 };
 
 /// A class whose downloaded submissions have been read and recorded in the ledger (the stored
@@ -195,7 +196,10 @@ impl Decider<'_> {
 
     /// Adds the owners of the accounts, the download, the test results and the repairs to the
     /// ledger. Returns the grading rules and the grades.
-    pub(crate) fn update_and_decide(&mut self, grades: &RecordedGrades) -> Result<(Policy, Decision)> {
+    pub(crate) fn update_and_decide(
+        &mut self,
+        grades: &RecordedGrades,
+    ) -> Result<(Policy, Decision)> {
         let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
         let TestInfo { full_score, suites, can_run } = self.tests;
         policy::assign_accounts(roster, &self.in_download, &mut state.ledger, grades, plan);

@@ -185,7 +185,8 @@ fn student_keys(
 ) -> StudentKeys {
     let mut exact_keys = BTreeSet::new();
     let mut is_id_stable = true;
-    let cells = columns.iter().filter_map(|(heading, cell)| Some((Column::from_heading(heading)?, cell)));
+    let cells =
+        columns.iter().filter_map(|(heading, cell)| Some((Column::from_heading(heading)?, cell)));
     for (column, cell) in cells.filter(|(_, cell)| !cell.is_empty()) {
         match column {
             // Do not match by a Moodle participant number, because it is valid for only one
@@ -202,9 +203,9 @@ fn student_keys(
         exact_keys.insert((Some(Column::Id), key(id)));
         loose_keys.extend([key(id.trim_prefix(prefix)), mailbox(id)]);
     }
-    let logins = columns
-        .iter()
-        .filter(|(heading, _)| matches!(Column::from_heading(heading), Some(Column::Login | Column::Email)));
+    let logins = columns.iter().filter(|(heading, _)| {
+        matches!(Column::from_heading(heading), Some(Column::Login | Column::Email))
+    });
     loose_keys.extend(logins.flat_map(|(_, cell)| [key(cell), mailbox(cell)]));
     loose_keys.remove("");
     let loose_keys = loose_keys.into_iter().map(|key| (None, key));

@@ -8,7 +8,7 @@ use crate::exit::Result;
 use crate::folders::ReportFolders;
 use crate::journal::{Journal, JournalEntry, RecordedGrades};
 use crate::results::{self, JSON_REPORT};
-use crate::{removed_rows, publish, terminal};
+use crate::{publish, removed_rows, terminal};
 
 /// Imports the results of a shard (the part of a class that another machine has graded). Adds each
 /// result of `shard_grades` that is missing from `journal`, and copies its reports from the shard's

@@ -83,8 +83,10 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
             ("times are read from", Vec::new()),
             ("columns that are only copied to the summary:", Vec::new()),
         ];
-        for (meaning, heading) in
-            table.headings.iter().map(|heading| (Column::from_heading(heading), format!("`{heading}`")))
+        for (meaning, heading) in table
+            .headings
+            .iter()
+            .map(|heading| (Column::from_heading(heading), format!("`{heading}`")))
         {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),

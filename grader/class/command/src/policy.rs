@@ -192,7 +192,9 @@ fn build_students(
             aliases: member.aliases.iter().filter(|_| has_clone).cloned().collect(),
             listed_as: member.listed_as.clone(),
             listing,
-            exception: exceptions::for_submission(&exceptions, &member.id).cloned().unwrap_or_default(),
+            exception: exceptions::for_submission(&exceptions, &member.id)
+                .cloned()
+                .unwrap_or_default(),
             has_exception_line: exceptions::for_submission(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
             grace: grace::with_uncounted_lab(

@@ -287,8 +287,8 @@ fn folder_names_that_differ_only_in_invisible_characters_get_an_id_suffix() {
     assert_eq!(ids.len(), 4, "{ids:?}");
     assert_eq!(ids.iter().filter(|id| id.contains(" #")).count(), 3, "{ids:?}");
     assert!(ids.contains(&".hidden".to_owned()), "{ids:?}");
-    let error =
-        read_entries(None, class.path(), class.path(), &SubmissionKind::Any).expect_err("among them");
+    let error = read_entries(None, class.path(), class.path(), &SubmissionKind::Any)
+        .expect_err("among them");
     assert!(error.message.ends_with("Choose a different folder with --out"), "{}", error.message);
 }
 

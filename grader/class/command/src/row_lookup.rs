@@ -1,4 +1,4 @@
-//! SearchResult the summary rows that a flag such as `--explain ann` refers to.
+//! Finds the summary rows that a flag such as `--explain ann` refers to.
 
 use std::collections::{BTreeMap, BTreeSet};
 

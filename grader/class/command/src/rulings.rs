@@ -174,7 +174,7 @@ fn find_students(class: &DecidedClass, action: Action, names: &str) -> Result<BT
     Ok(grades.iter().filter(|grade| ids.contains(&grade.row)).map(|grade| grade.student).collect())
 }
 
-/// SearchResult the submission of `student` that has the short ID `label`. `label` can also be the ID of
+/// Finds the submission of `student` that has the short ID `label`. `label` can also be the ID of
 /// any commit in the student's git repository. The inner error explains why no submission was
 /// found.
 fn find_hand_in(

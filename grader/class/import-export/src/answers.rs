@@ -339,7 +339,11 @@ impl Answers {
 
     /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
     /// questions and returns `None`.
-    pub fn choice_or_add_to_open(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
+    pub fn choice_or_add_to_open(
+        &self,
+        question: Question,
+        open: &mut Vec<Question>,
+    ) -> Option<String> {
         let choice = self.choice(&question);
         if choice.is_none() && !open.contains(&question) {
             open.push(question);

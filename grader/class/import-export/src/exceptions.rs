@@ -249,14 +249,14 @@ impl<'a> StudentIndex<'a> {
             let aliases = entry.aliases.iter().cloned().chain([key(&entry.id)]);
             by_any_identifier.add(index, Name::new(&entry.id, aliases.collect()));
             let columns = entry.columns.iter();
-            let ids = columns.filter(|(name, _)| Column::from_heading(name).is_some_and(is_id_column));
+            let ids =
+                columns.filter(|(name, _)| Column::from_heading(name).is_some_and(is_id_column));
             let identifiers = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
             for text in ids.map(|(_, cell)| cell).chain(identifiers.into_iter().flatten()) {
                 by_any_identifier.add(index, Name::new(text, Vec::new()));
             }
         }
-        let name =
-            |entry: &Member| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
+        let name = |entry: &Member| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
         let by_name = NameIndex::from_names(entries.iter().map(name));
         let mut aliases = entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.id]));
         let has_emails = aliases.any(|alias| alias.contains('@'));
@@ -384,7 +384,8 @@ fn check_unused_columns(
                 .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
         // A table may have two columns with the same meaning: one with the standard heading, and
         // one with a synonym. Ignoring the column with the synonym is then not an error.
-        let is_synonym = Column::from_heading(heading).is_some_and(|column| table.exactly(column).is_some());
+        let is_synonym =
+            Column::from_heading(heading).is_some_and(|column| table.exactly(column).is_some());
         ensure!(
             !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
             "the column `{heading}` seems meant to change grades, but would be ignored. Rename the \
@@ -456,7 +457,8 @@ fn is_id_column(column: Column) -> bool {
 fn id_cells(table: &Table, row: &Row) -> Vec<String> {
     let id_column = table.first(Column::Id);
     let is_other = |index: &usize| {
-        Some(*index) != id_column && Column::from_heading(&table.headings[*index]).is_some_and(is_id_column)
+        Some(*index) != id_column
+            && Column::from_heading(&table.headings[*index]).is_some_and(is_id_column)
     };
     let cells = id_column.into_iter().chain(table.identifying().filter(is_other));
     cells.map(|index| names::plain(&row.cells[index])).filter(|cell| !cell.is_empty()).collect()
@@ -464,7 +466,10 @@ fn id_cells(table: &Table, row: &Row) -> Vec<String> {
 
 /// Returns the exception for the submission `id`. If the submission has no exception itself,
 /// returns the exception for the nearest folder that contains the submission.
-pub fn for_submission<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&'a Exception> {
+pub fn for_submission<'a>(
+    exceptions: &'a BTreeMap<String, Exception>,
+    id: &str,
+) -> Option<&'a Exception> {
     let matching = exceptions.iter().filter(|(name, _)| names::refers_to(name, id));
     matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
 }
@@ -472,7 +477,10 @@ pub fn for_submission<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str)
 /// Fails if an exception, such as a deadline extension, has disappeared. `before` lists the
 /// submissions that had an exception in an earlier invocation. Losing an exception would change the
 /// points, and the instructor may simply have forgotten to pass the exceptions file.
-pub fn check_none_removed(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
+pub fn check_none_removed(
+    exceptions: &BTreeMap<String, Exception>,
+    before: &[String],
+) -> Result<()> {
     let missing_ids = before.iter().filter(|id| for_submission(exceptions, id).is_none());
     let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();
     if missing_ids.is_empty() {
@@ -501,7 +509,8 @@ mod tests {
     #[test]
     fn exception_lookup_prefers_the_most_specific_submission_id() {
         let exceptions = exceptions(&["ann", "ann/b", "'@bob"]);
-        let reason = |id: &str| for_submission(&exceptions, id).and_then(|found| found.reason.as_deref());
+        let reason =
+            |id: &str| for_submission(&exceptions, id).and_then(|found| found.reason.as_deref());
         assert_eq!(reason("ann/a"), Some("ann"));
         assert_eq!(reason("ann/b"), Some("ann/b"));
         assert_eq!(reason("@bob"), Some("'@bob"));

@@ -183,7 +183,10 @@ fn list_ids<'a>(uploads: impl Iterator<Item = &'a LateUpload>) -> Option<String>
 
 /// Returns the normalized Canvas user ID of `member`.
 fn canvas_id(member: &Member) -> String {
-    let listed = member.columns.iter().find(|(heading, _)| Column::from_heading(heading) == Some(Column::Id));
+    let listed = member
+        .columns
+        .iter()
+        .find(|(heading, _)| Column::from_heading(heading) == Some(Column::Id));
     key(listed.map_or(&member.id, |(_, cell)| cell))
 }
 

@@ -217,7 +217,10 @@ impl List {
 }
 
 pub(crate) fn is_id_heading(heading: &str) -> bool {
-    !matches!(Column::from_heading(heading), Some(Column::Name | Column::FirstName | Column::LastName))
+    !matches!(
+        Column::from_heading(heading),
+        Some(Column::Name | Column::FirstName | Column::LastName)
+    )
 }
 
 /// Returns the IDs and the name of the student in `row`, normalized for comparison. Each may appear
@@ -250,7 +253,8 @@ pub fn listings(
     // the column with the standard heading `submitted` to the front, so that it has priority.
     headings.sort_by_key(|heading| !heading.eq_ignore_ascii_case(Column::Submitted.heading()));
     for heading in headings.into_iter().filter(|_| due.is_some()) {
-        let Some(meaning @ (Column::Submitted | Column::Due)) = Column::from_heading(heading) else {
+        let Some(meaning @ (Column::Submitted | Column::Due)) = Column::from_heading(heading)
+        else {
             continue;
         };
         let cells = students.iter().map(|(id, columns)| {
@@ -284,6 +288,7 @@ pub fn listings(
 
 /// Returns the name of a student's group from the student's `cells` in the student list.
 pub fn group_name(cells: &BTreeMap<String, String>) -> Option<String> {
-    let (_, cell) = cells.iter().find(|(heading, _)| Column::from_heading(heading) == Some(Column::Group))?;
+    let (_, cell) =
+        cells.iter().find(|(heading, _)| Column::from_heading(heading) == Some(Column::Group))?;
     crate::table::is_group_name(cell).then(|| crate::names::plain(cell))
 }

@@ -76,7 +76,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// SearchResult an upload that was recorded twice with different digests. The record from the current
+    /// Finds an upload that was recorded twice with different digests. The record from the current
     /// download must be untested, and the earlier record must be tested. Returns the keys of the
     /// two records, in that order.
     fn find_upload_with_changed_digest(&self) -> Option<(String, String)> {

@@ -1,4 +1,4 @@
-//! SearchResult the submissions in a folder, in any language that the class accepts.
+//! Finds the submissions in a folder, in any language that the class accepts.
 
 use std::path::{Path, PathBuf};
 
@@ -47,7 +47,7 @@ impl SubmissionKind {
     }
 }
 
-/// SearchResult the submissions in a folder for `class-import-export`, and combines incomplete
+/// Finds the submissions in a folder for `class-import-export`, and combines incomplete
 /// submissions with a starter.
 pub struct Finder {
     pub kind: SubmissionKind,
@@ -106,11 +106,7 @@ impl finder::Finder for Finder {
             });
         }
         if others.is_empty() {
-            return SearchResult {
-                found: starters,
-                is_work: false,
-                notes: Vec::new(),
-            };
+            return SearchResult { found: starters, is_work: false, notes: Vec::new() };
         }
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
@@ -139,7 +135,7 @@ impl finder::Finder for Finder {
                     .into(),
             );
         }
-        SearchResult { found: others, is_work, notes, }
+        SearchResult { found: others, is_work, notes }
     }
 
     fn digest(&self, source: &Source) -> String {

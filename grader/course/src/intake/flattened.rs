@@ -163,7 +163,7 @@ fn implied_paths(files: &PackageFiles) -> BTreeMap<PathBuf, PathBuf> {
     folders.into_iter().map(|(path, folder)| (path.clone(), folder.join(path))).collect()
 }
 
-/// SearchResult a line in `imports` that imports the module `stem` from a Python package, and returns the
+/// Finds a line in `imports` that imports the module `stem` from a Python package, and returns the
 /// folder of that package. `texts` contains the student's files.
 fn python_package_folder(stem: &str, imports: &[&str], texts: &TextFiles) -> Option<PathBuf> {
     let package = |line: &str| {

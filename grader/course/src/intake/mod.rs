@@ -1,4 +1,4 @@
-//! SearchResult the submissions in a student's upload. The crate `class-import-export` reads downloads,
+//! Finds the submissions in a student's upload. The crate `class-import-export` reads downloads,
 //! archives and repositories, and calls the [`finder`] to identify the submissions in them.
 //!
 //! | module | purpose |

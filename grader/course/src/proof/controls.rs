@@ -1,4 +1,4 @@
-//! SearchResult the *controls* of a course. A control is a reference solution or a starter. The grade that
+//! Finds the *controls* of a course. A control is a reference solution or a starter. The grade that
 //! a control should get is known in advance.
 
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! SearchResult the course's file that defines a test, so that error messages can point to it.
+//! Finds the course's file that defines a test, so that error messages can point to it.
 
 use std::path::{Path, PathBuf};
 

@@ -39,7 +39,7 @@ pub struct HiddenTests {
 }
 
 impl HiddenTests {
-    /// SearchResult the tests, suites and folders that the course hides. This may build the course's
+    /// Finds the tests, suites and folders that the course hides. This may build the course's
     /// judge.
     pub fn find(base: &BaseConfig) -> Result<Self> {
         if base.hidden_tests.is_empty() {

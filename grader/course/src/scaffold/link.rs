@@ -62,8 +62,8 @@ pub fn create(package: &Path, toolkit: &Toolkit) -> io::Result<()> {
 }
 
 /// Updates the paths in the `Cargo.toml` of `package` that point to the old locations of toolkit
-/// crates. Also removes the `version` keys next to toolkit paths. Comments and layout are preserved.
-/// Returns each replacement as a pair of the old and the new text.
+/// crates. Also removes the `version` keys next to toolkit paths. Comments and layout are
+/// preserved. Returns each replacement as a pair of the old and the new text.
 ///
 /// Symlinks at the old locations would not work, because cargo treats two paths to one crate as two
 /// different crates.
@@ -148,7 +148,8 @@ fn set_string(table: &mut dyn TableLike, key: &str, text: &str) {
 }
 
 fn write(file: &Path, document: &DocumentMut) -> Result<()> {
-    let result = Writer::open(file).and_then(|writer| writer.write(document.to_string().as_bytes()));
+    let result =
+        Writer::open(file).and_then(|writer| writer.write(document.to_string().as_bytes()));
     result.map_err(exit::write_failed)
 }
 

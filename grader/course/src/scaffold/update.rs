@@ -126,8 +126,7 @@ impl GeneratedFiles {
         files: &[File],
         new: &Self,
     ) -> Result<Vec<FileChange>> {
-        let changes: Vec<_> =
-            files.iter().map(|file| self.plan_change(folder, file)).collect();
+        let changes: Vec<_> = files.iter().map(|file| self.plan_change(folder, file)).collect();
         let write = |file: &File| {
             folder::write(folder, file).map_err(|error| {
                 let full_path = folder.join(&file.path);

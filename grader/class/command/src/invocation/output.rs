@@ -11,7 +11,7 @@ use crate::exit::{Result, WRITE_FAILED};
 use crate::export::Exports;
 use crate::publish::Publisher;
 use crate::terminal::{self, Screen};
-use crate::{removed_rows, grace, summary};
+use crate::{grace, removed_rows, summary};
 
 impl Grading<'_> {
     /// Updates the rows that earlier invocations wrote. Returns the number of rows whose score or

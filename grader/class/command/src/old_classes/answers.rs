@@ -67,7 +67,9 @@ pub(crate) fn former_branch_answer(
     // was merged. Version 1.1 never asked such a question, so there is no old answer.
     let offer = doubt.branch_answer.as_ref().filter(|offer| offer.configured_branch.is_none())?;
     let is_ruled = answers.branch_answer(&offer.repository).is_some();
-    let answer_to = |id: &str| if is_ruled { answers.typed_choice(id) } else { answers.choice_for_former_id(id) };
+    let answer_to = |id: &str| {
+        if is_ruled { answers.typed_choice(id) } else { answers.choice_for_former_id(id) }
+    };
     let mut accounts = ledger
         .accounts_of(&policy.students[grade.student])
         .filter(|_| !is_ruled || answers.has_typed());

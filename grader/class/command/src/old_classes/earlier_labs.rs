@@ -40,7 +40,7 @@ pub(crate) fn own_position_in_old_list(stored: &[StoredLink], owner: &Path) -> O
         .or_else(|| paths.iter().position(is_owner))
 }
 
-/// SearchResult the new location of an earlier lab's grades folder, assuming that it was moved or copied
+/// Finds the new location of an earlier lab's grades folder, assuming that it was moved or copied
 /// together with the grades folder `owner`. `old_path` is the old absolute path. Returns only a
 /// folder that is listed in `known`.
 pub(crate) fn find_moved(old_path: &Path, owner: &Path, known: &[PathBuf]) -> Option<PathBuf> {

@@ -30,8 +30,7 @@ pub(crate) fn convert_ledger(ledger: &mut Ledger, summary: Option<&Class>) {
 fn reconstruct_downloads(ledger: &mut Ledger) {
     let mut invocations = BTreeSet::new();
     for hand_in in ledger.hand_ins(ledger.accounts.keys()) {
-        if matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.first_seen > 0
-        {
+        if matches!(hand_in.kind(), Kind::Upload | Kind::WorkingTree) && hand_in.first_seen > 0 {
             invocations.insert(hand_in.first_seen);
         }
     }

@@ -1,4 +1,4 @@
-//! SearchResult the earlier labs of the term.
+//! Finds the earlier labs of the term.
 //!
 //! Each grades folder stores the labs that were named with `--earlier`. These links are followed
 //! recursively, so it is enough to name the previous lab. If several folders contain gradings of

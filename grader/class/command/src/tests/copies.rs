@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use super::test_class::TestClass;
 use crate::copies::CopyStore;
-use crate::old_classes::copies::is_xxh3_name;
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 use crate::histories::course::MANIFEST;
 use crate::histories::fake_examiner::{library_source, run_plan};
+use crate::old_classes::copies::is_xxh3_name;
 use crate::snapshot::root_folder;
 use crate::state::ClassState;
 

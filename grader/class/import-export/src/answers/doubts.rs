@@ -85,7 +85,12 @@ impl Answers {
     /// Records the instructor's answer to a `question` about which Git branch to grade. `choice` is
     /// the text of the answer, and `branch_answer` describes the chosen branch. Replaces any
     /// earlier answer for the same repository.
-    pub fn record_branch_answer(&self, question: &Question, choice: &str, branch_answer: BranchAnswer) {
+    pub fn record_branch_answer(
+        &self,
+        question: &Question,
+        choice: &str,
+        branch_answer: BranchAnswer,
+    ) {
         if let Some((earlier_id, ..)) = self.branch_answer(&branch_answer.repository) {
             self.add_former_id(question, earlier_id);
         }

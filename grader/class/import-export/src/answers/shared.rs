@@ -44,7 +44,8 @@ impl Answers {
             self.lock_log().records.get_mut(&part.id)?.asked_as = asked_as;
             Some(choice)
         };
-        let shared = CombinedQuestion { choices: parts.iter().map(choose).collect(), id: String::new() };
+        let shared =
+            CombinedQuestion { choices: parts.iter().map(choose).collect(), id: String::new() };
         let open_combined_questions = shared.open(parts);
         let id = combined_id(open_combined_questions.iter().copied());
         if open_combined_questions.len() > 1 {

@@ -21,7 +21,7 @@ const DIFF_ARGS: [&str; 6] =
 /// text of the line, and whether the line was added or removed.
 type ChangeCounts = BTreeMap<u64, usize>;
 
-/// SearchResult the commit that merged the branch `tip` into `head`, by comparing the changed lines.
+/// Finds the commit that merged the branch `tip` into `head`, by comparing the changed lines.
 /// Returns the ID of the first commit in the history of `head` that completes the branch's changes.
 /// Returns `None` if some of the changes were never applied.
 pub fn find_merging_commit(repository: &Repository, head: &str, tip: &str) -> Option<String> {

@@ -1,4 +1,4 @@
-//! SearchResult the student's packages in an upload, and reports each uncertain fact as a `Doubt`.
+//! Finds the student's packages in an upload, and reports each uncertain fact as a `Doubt`.
 //!
 //! | module | purpose |
 //! | --- | --- |

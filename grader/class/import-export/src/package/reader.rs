@@ -145,7 +145,7 @@ impl<F: Finder> Reader<'_, F> {
 }
 
 impl<S> UploadContents<S> {
-    /// SearchResult the Git repository in `upload` that contains the package at `index`. Returns the root
+    /// Finds the Git repository in `upload` that contains the package at `index`. Returns the root
     /// of the repository and the path of the package in the original upload.
     pub fn repository(&self, upload: &Upload, index: usize) -> Option<(PathBuf, PathBuf)> {
         let is_top =

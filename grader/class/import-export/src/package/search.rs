@@ -15,7 +15,7 @@ use confine::walk;
 use protocol::harmless;
 use xxhash_rust::xxh3::Xxh3Default;
 
-use super::finder::{Finder, SearchResult, Gradable, question_digest};
+use super::finder::{Finder, Gradable, SearchResult, question_digest};
 use crate::file_name::without_copy_number;
 use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{self, Extraction, Usage};

@@ -1,4 +1,4 @@
-//! SearchResult the files in an upload that could be student work but are not tested.
+//! Finds the files in an upload that could be student work but are not tested.
 //!
 //! If the upload contains a submission, a source file in the same language is reported, even from
 //! inside an archive. A file is not reported if it is a copy of a tested file, was given to the
@@ -139,7 +139,7 @@ impl TestedFiles {
         !is_ignored && !finder.is_starter_file(file, top)
     }
 
-    /// SearchResult the tested file of which `file` is another version. Marks `file` as unrelated if there
+    /// Finds the tested file of which `file` is another version. Marks `file` as unrelated if there
     /// is no such file, and `file` cannot be a solution.
     fn relate(&self, mut file: Untested, kind: FileKind) -> Untested {
         if let FileKind::Source(language) = kind

@@ -1,4 +1,4 @@
-//! SearchResult alternative versions of tested files, such as `raft_old.py`, and builds a package that
+//! Finds alternative versions of tested files, such as `raft_old.py`, and builds a package that
 //! uses those versions.
 //!
 //! A file is an alternative version of a tested file in three cases:

@@ -40,7 +40,7 @@ impl Target {
     }
 }
 
-/// SearchResult the uploads of a download by their paths.
+/// Finds the uploads of a download by their paths.
 struct UploadsByPath<'a> {
     download: &'a Download,
     /// The index of each upload, keyed by the path of the upload and by the paths of its parts.

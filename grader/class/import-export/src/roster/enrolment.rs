@@ -100,7 +100,8 @@ impl Enrolment {
         author: &Author<'_>,
         question: Option<&Question>,
     ) -> Member {
-        let mut member = self.new_member(names::from_path(&author.upload.name), author.upload, None);
+        let mut member =
+            self.new_member(names::from_path(&author.upload.name), author.upload, None);
         member.questions.extend(question.cloned());
         member.is_author = author.upload.people.first() == author.person;
         add_author_details(&mut member, author);
@@ -140,7 +141,8 @@ impl Enrolment {
                 return;
             }
             let mut hashes = BTreeSet::new();
-            for member in self.members.iter_mut().filter(|entry| count[&names::as_displayed(&entry.id)] > 1)
+            for member in
+                self.members.iter_mut().filter(|entry| count[&names::as_displayed(&entry.id)] > 1)
             {
                 let path = member.upload_paths.first().map(|path| path.as_os_str().as_bytes());
                 let mut hash = xxh3_64(path.unwrap_or_default());

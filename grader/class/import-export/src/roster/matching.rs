@@ -307,7 +307,7 @@ pub(crate) fn find_line(table: &Table, students: &[String], text: &str) -> Optio
     index.find(&name).filter(|fit| fit.positions.len() == 1)?.positions.first().copied()
 }
 
-/// SearchResult a row whose path points to the upload of a different listed student. Returns that row and
+/// Finds a row whose path points to the upload of a different listed student. Returns that row and
 /// the row of the upload's owner. If the owner's row points to the same upload, the upload is
 /// shared and is not reported.
 ///

@@ -370,7 +370,12 @@ impl OwnerResolver<'_> {
                 // Earlier versions asked this question even for a team whose name is always spelled
                 // the same. The answers that those versions stored still apply.
                 let choice = if is_exact {
-                    Some(self.answers.choice_for_former_id(&prompt.id).unwrap_or("partner").to_owned())
+                    Some(
+                        self.answers
+                            .choice_for_former_id(&prompt.id)
+                            .unwrap_or("partner")
+                            .to_owned(),
+                    )
                 } else {
                     self.answers.choice(&prompt)
                 };

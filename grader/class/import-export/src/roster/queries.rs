@@ -108,8 +108,9 @@ fn pattern_ids(author: &Author<'_>) -> Vec<Name> {
 /// The other names omit prefixes and suffixes that many uploads share. For example, both `lab3-ann`
 /// and `ann_lab3a-handin` give `ann`.
 fn folder_names(authors: &[Author<'_>]) -> Vec<Vec<String>> {
-    let name =
-        |author: &Author<'_>| author.person.is_none().then(|| names::from_path(&author.upload.name));
+    let name = |author: &Author<'_>| {
+        author.person.is_none().then(|| names::from_path(&author.upload.name))
+    };
     let full_names: Vec<Option<String>> = authors.iter().map(name).collect();
     let cuts = |name: &'_ str| -> Vec<usize> {
         name.match_indices(['-', '_', ' ', '.']).map(|(index, _)| index).take(10).collect()

@@ -224,7 +224,8 @@ impl Edit {
     ) -> bool {
         let parent = self.folder.parent().unwrap_or(&self.folder);
         if workspace.path().canonicalize().is_ok_and(|root| root != parent) {
-            return package.starts_with(parent) && self.matches_before_edit("".as_ref(), &self.folder);
+            return package.starts_with(parent)
+                && self.matches_before_edit("".as_ref(), &self.folder);
         }
         path.iter().next().is_some_and(|item| {
             aliases.contains(&lookup::key(&item.to_string_lossy()))

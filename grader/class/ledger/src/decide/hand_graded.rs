@@ -1,4 +1,4 @@
-//! SearchResult a student's points for the part of the lab that is graded by hand.
+//! Finds a student's points for the part of the lab that is graded by hand.
 //!
 //! A team's document is graded once, so a student without points gets the points of the partners.
 //! Points that are missing do not silently count as 0.

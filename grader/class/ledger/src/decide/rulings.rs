@@ -73,7 +73,7 @@ impl<'a> Scenario<'_, 'a> {
                 == RulingOrRules::Ruling
     }
 
-    /// SearchResult the upload that a submission `time` in the table of exceptions refers to. Returns
+    /// Finds the upload that a submission `time` in the table of exceptions refers to. Returns
     /// `None` in the usual case, in which the time refers to `current`.
     ///
     /// The instructor may have chosen another upload of the same account, or excluded `current`.

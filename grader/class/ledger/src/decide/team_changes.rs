@@ -1,4 +1,4 @@
-//! SearchResult the independent changes that a student list has made to the teams, so that the instructor
+//! Finds the independent changes that a student list has made to the teams, so that the instructor
 //! gets one question for each change. For example, a swap of partners between two teams is one
 //! change.
 

@@ -101,7 +101,7 @@ enum Search {
     Combined,
 }
 
-/// SearchResult the uncertain facts that affect a grade. It grades the row again with each alternative
+/// Finds the uncertain facts that affect a grade. It grades the row again with each alternative
 /// value of a fact, and compares the result with `base`.
 struct Weighing<'r, 'a> {
     row: &'r RowContext<'a>,

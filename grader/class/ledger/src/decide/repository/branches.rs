@@ -1,4 +1,4 @@
-//! SearchResult the branches and tags that are separate lines of work.
+//! Finds the branches and tags that are separate lines of work.
 //!
 //! A branch is not a separate line if it was merged in any way, if it has no new sources, or if all
 //! of its commits are too late for any points.
@@ -182,7 +182,7 @@ impl<'a> Scenario<'_, 'a> {
     }
 }
 
-/// SearchResult the branch that the instructor has `chosen`, by its name or else by its last commit.
+/// Finds the branch that the instructor has `chosen`, by its name or else by its last commit.
 fn find_chosen_branch(history: &History, chosen: &Line) -> Option<Branch> {
     let Line::Branch { name, commit } = chosen else { return None };
     if let Some(branch) = history.branch(name) {

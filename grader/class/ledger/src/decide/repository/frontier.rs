@@ -1,4 +1,4 @@
-//! SearchResult the *frontier* of a line of work: the last commit before the deadline, and the last commit
+//! Finds the *frontier* of a line of work: the last commit before the deadline, and the last commit
 //! of each late day that can still get points.
 
 use super::Repository;

@@ -1,4 +1,4 @@
-//! SearchResult the commits of a repository that can be graded.
+//! Finds the commits of a repository that can be graded.
 //!
 //! These are the last commit before the deadline and the last commit of each late day, all from one
 //! *line of work*. A line is the checked-out branch, another branch, a tag or the working tree. If

@@ -1,4 +1,4 @@
-//! SearchResult commits that may be squash merges, from their committers, dates and parents.
+//! Finds commits that may be squash merges, from their committers, dates and parents.
 //!
 //! GitLab's squash commit has an ordinary message. Its author is the person who opened the merge
 //! request, and its committer is the person who merged the request. Both dates are the time of the
