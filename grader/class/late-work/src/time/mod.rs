@@ -250,8 +250,8 @@ mod tests {
     proptest! {
         #[test]
         fn formatted_time_is_parsed_correctly_or_rejected(minute in 27_000_000..37_000_000_i64) {
-            let timestamp = Timestamp::from_second(minute * 60).unwrap();
-            let time = timestamp.to_zoned_datetime(TimeZone::UTC);
+            let time = Timestamp::from_second(minute * 60).unwrap();
+            let time = time.to_zoned_datetime(TimeZone::UTC);
             for (format, order) in [
                 ("%-m/%-d/%y %-I:%M %p UTC", DateOrder::MonthFirst),
                 ("%d/%m/%Y %H:%M:%S %z", DateOrder::DayFirst),
