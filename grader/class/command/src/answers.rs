@@ -11,7 +11,7 @@ use class_ledger::policy::Policy;
 use reports::class::Answer;
 use reports::replay;
 
-use crate::{terminal, upgrade};
+use crate::{old_classes, terminal};
 
 /// Warns about each choice between several answers that `--answer all=accept` has made. The
 /// provisional answer is not always the right one, for example after a list of teams was corrected.
@@ -51,7 +51,7 @@ pub(crate) fn record_answers(
             let is_new = match &doubt.branch_answer {
                 Some(offer) => {
                     let legacy_answer =
-                        || upgrade::former_branch_answer(grade, doubt, policy, answers, ledger);
+                        || old_classes::former_branch_answer(grade, doubt, policy, answers, ledger);
                     let chosen = chosen_line(doubt, offer, question_id, answers, legacy_answer);
                     chosen.is_some_and(|chosen| record_line(doubt, offer, chosen, answers, ledger))
                 }
@@ -95,8 +95,9 @@ fn chosen_line(
     // that answer since. If the edited answer is `accept`, select the branch or commit that is
     // graded by default.
     let question = doubt.question();
-    if let Some((id, stored_answer, _)) = answers.decision(&offer.repository)
-        && let Some(new_answer) = answers.typed(id).map(|typed| choice_named(&question, typed))
+    if let Some((id, stored_answer, _)) = answers.branch_answer(&offer.repository)
+        && let Some(new_answer) =
+            answers.typed_choice(id).map(|typed| choice_named(&question, typed))
         && new_answer != stored_answer
     {
         let line = match &offer.configured_branch {
@@ -109,7 +110,8 @@ fn chosen_line(
         };
         return Some((new_answer.to_owned(), line?));
     }
-    let is_answered = answers.decision(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
+    let is_answered =
+        answers.branch_answer(&offer.repository).is_some_and(|(id, ..)| id == doubt.id);
     let answer =
         (!doubt.is_silent && !is_answered).then(|| answers.answer_to(doubt, question_id)).flatten();
     answer
@@ -132,7 +134,7 @@ fn record_line(
     if stored == Some(&branch_answer) {
         return false;
     }
-    answers.decide(&doubt.question(), &answer, branch_answer.clone());
+    answers.record_branch_answer(&doubt.question(), &answer, branch_answer.clone());
     ledger.branch_answers.insert(offer.repository.clone(), branch_answer);
     true
 }

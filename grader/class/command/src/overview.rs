@@ -42,6 +42,7 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
             ));
         }
         if !roster.unlisted.is_empty() {
+            let labels = Vec::from_iter(roster.unlisted.iter().map(|author| author.label.clone()));
             let treatment = if list.has_paths() {
                 "Their uploads are not graded"
             } else {
@@ -50,7 +51,7 @@ pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[St
             warnings.push(format!(
                 "these students have an upload, but are not in the list `{file}`: {}. {treatment}. \
                  If the students enrolled recently, download the list again",
-                join_names(&roster.unlisted)
+                join_names(&labels)
             ));
         }
     }
@@ -82,8 +83,10 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster, term: &Term) -> Result<()
             ("times are read from", Vec::new()),
             ("columns that are only copied to the summary:", Vec::new()),
         ];
-        for (meaning, heading) in
-            table.headings.iter().map(|heading| (Column::of(heading), format!("`{heading}`")))
+        for (meaning, heading) in table
+            .headings
+            .iter()
+            .map(|heading| (Column::from_heading(heading), format!("`{heading}`")))
         {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),

@@ -267,9 +267,9 @@ impl StoredSummaries {
     /// Returns the student list in the summary of the grades folder `out`, or else the list in the
     /// summary of the `--take-over` folder.
     fn list(&self, out: &Path) -> Option<List> {
-        let previous_list = self.previous.as_ref().and_then(|class| List::of_summary(class, out));
+        let previous_list = self.previous.as_ref().and_then(|class| List::from_summary(class, out));
         previous_list
-            .or_else(|| List::of_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
+            .or_else(|| List::from_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
     }
 }
 
@@ -301,7 +301,7 @@ impl ClassPlan {
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
-            args.exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
+            args.exceptions.map(|file| Exceptions::read(&file, &calendar, due)).transpose()?;
         let earlier_labs = earlier_labs(args.earlier, settings);
         let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
         Ok(Self {

@@ -7,7 +7,6 @@
 //! gives the name of their group's upload. An unknown column is rejected if it looks as if it
 //! should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -16,7 +15,7 @@ use jiff::ZonedDateTime;
 use protocol::{cut, harmless};
 
 use crate::lookup::{Name, NameIndex, key, participant_number};
-use crate::member::{AsMember, Member};
+use crate::member::Member;
 use crate::table::column::{self, Column};
 use crate::table::{Points, Row, Table};
 use crate::{Error, Result, names};
@@ -50,10 +49,9 @@ struct ExceptionLine {
     extras: Extras,
 }
 
-/// The values in a student's line that are not in [`Exception`], because adding a field to that
-/// public struct would be a breaking change.
+/// The values in a line that always apply to the whole student. In contrast, an [`Exception`] may
+/// apply to only one of the student's packages.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Extras {
     /// Additional days by which the student may be late without a penalty.
     pub grace_days: Option<u64>,
@@ -78,18 +76,12 @@ const GRADE_KEYWORDS: [&str; 9] =
     ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
 
 impl Exceptions {
-    /// Reads the table of exceptions in `file`.
+    /// Reads the table of exceptions in `file`. `due` is the deadline of the class, which is needed
+    /// to resolve relative extensions such as `+2 days`.
     ///
     /// # Errors
     /// Returns a one-line message with the file, the line number and the problem.
-    pub fn read(file: &Path, calendar: &Calendar) -> Result<Self> {
-        Self::read_for(file, calendar, None)
-    }
-
-    /// Reads the exceptions like [`read`](Self::read). `due` is the deadline of the class, which is
-    /// needed to resolve relative extensions such as `+2 days`.
-    #[doc(hidden)]
-    pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&ZonedDateTime>) -> Result<Self> {
+    pub fn read(file: &Path, calendar: &Calendar, due: Option<&ZonedDateTime>) -> Result<Self> {
         let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
         let file_name = file.display();
         let result =
@@ -181,54 +173,40 @@ impl Exceptions {
         Ok(Self { file: PathBuf::new(), lines, has_hand_graded_column, remarks })
     }
 
-    /// Matches each line of the table with the students in `entries`. Returns the exceptions, keyed
-    /// by the ID of the student or submission. `ids` contains the IDs of all rows of the grade
-    /// summary, including rows that are not in `entries`.
+    /// Matches each line of the table with the students in `members`. Returns the exceptions and
+    /// the other values of the lines, both keyed by the ID of the student or submission. `ids`
+    /// contains the IDs of all rows of the grade summary, including rows that are not in `members`.
     ///
     /// # Errors
     /// Fails if a line matches no student, is ambiguous, or matches a student who already has an
     /// exception. Also fails if two cells of a line refer to different students.
-    pub fn by_id<S>(
-        &self,
-        entries: &[impl AsMember<S>],
-        ids: &[String],
-    ) -> Result<BTreeMap<String, Exception>> {
-        let lines = self.lines_by_id(entries, ids)?.into_iter();
-        Ok(lines.map(|(id, line)| (id, line.exception.clone())).collect())
-    }
-
-    /// Returns each student's extra grace days and hand-graded points. The keys of the result and
-    /// the possible errors are the same as for [`by_id`](Self::by_id).
-    #[doc(hidden)]
-    pub fn extras_by_id(
+    pub fn by_id(
         &self,
         members: &[Member],
         ids: &[String],
-    ) -> Result<BTreeMap<String, Extras>> {
-        if self.lines.iter().all(|line| line.extras == Extras::default()) {
-            return Ok(BTreeMap::new());
-        }
-        let lines = self.lines_by_id(members, ids)?.into_iter();
-        Ok(lines.map(|(id, line)| (id, line.extras)).collect())
+    ) -> Result<(BTreeMap<String, Exception>, BTreeMap<String, Extras>)> {
+        let lines = self.lines_by_id(members, ids)?;
+        let exceptions = lines.iter().map(|(id, line)| (id.clone(), line.exception.clone()));
+        let with_extras = lines.iter().filter(|(_, line)| line.extras != Extras::default());
+        let extras = with_extras.map(|(id, line)| (id.clone(), line.extras));
+        Ok((exceptions.collect(), extras.collect()))
     }
 
     /// Returns whether the table has a column for hand-graded points, even an empty one.
-    #[doc(hidden)]
     pub fn has_hand_graded_column(&self) -> bool {
         self.has_hand_graded_column
     }
 
-    fn lines_by_id<S>(
+    fn lines_by_id(
         &self,
-        entries: &[impl AsMember<S>],
+        members: &[Member],
         ids: &[String],
     ) -> Result<BTreeMap<String, &ExceptionLine>> {
         let mut exceptions = BTreeMap::new();
         if self.lines.is_empty() {
             return Ok(exceptions);
         }
-        let members: Vec<Cow<'_, Member>> = entries.iter().map(AsMember::as_member).collect();
-        let students = StudentIndex::new(&members, ids);
+        let students = StudentIndex::new(members, ids);
         for line in &self.lines {
             for student in students.resolve_line(line)? {
                 if exceptions.insert(student.to_owned(), line).is_some() {
@@ -254,7 +232,7 @@ impl ExceptionLine {
 
 /// An index that finds the students of a class by ID, login, email address or name.
 struct StudentIndex<'a> {
-    entries: &'a [Cow<'a, Member>],
+    entries: &'a [Member],
     /// The IDs of all rows of the grade summary, including rows that are missing from `entries`.
     row_ids: &'a [String],
     /// Maps every ID, alias and name of a student to the student's position in `entries`.
@@ -265,20 +243,20 @@ struct StudentIndex<'a> {
 }
 
 impl<'a> StudentIndex<'a> {
-    fn new(entries: &'a [Cow<'a, Member>], row_ids: &'a [String]) -> Self {
+    fn new(entries: &'a [Member], row_ids: &'a [String]) -> Self {
         let mut by_any_identifier = NameIndex::default();
         for (index, entry) in entries.iter().enumerate() {
             let aliases = entry.aliases.iter().cloned().chain([key(&entry.id)]);
             by_any_identifier.add(index, Name::new(&entry.id, aliases.collect()));
             let columns = entry.columns.iter();
-            let ids = columns.filter(|(name, _)| Column::of(name).is_some_and(is_id_column));
+            let ids =
+                columns.filter(|(name, _)| Column::from_heading(name).is_some_and(is_id_column));
             let identifiers = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
             for text in ids.map(|(_, cell)| cell).chain(identifiers.into_iter().flatten()) {
                 by_any_identifier.add(index, Name::new(text, Vec::new()));
             }
         }
-        let name =
-            |entry: &Cow<'_, Member>| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
+        let name = |entry: &Member| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
         let by_name = NameIndex::from_names(entries.iter().map(name));
         let mut aliases = entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.id]));
         let has_emails = aliases.any(|alias| alias.contains('@'));
@@ -313,9 +291,9 @@ impl<'a> StudentIndex<'a> {
         let input_error = |reason: &str| {
             Error::input(format!("cannot apply the exception for `{name}`: {reason}"))
         };
-        let is_row = self.row_ids.iter().any(|id| names::means(name, id));
+        let is_row = self.row_ids.iter().any(|id| names::refers_to(name, id));
         let row_students =
-            self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
+            self.entries.iter().filter(|entry| is_row && names::refers_to(name, &entry.id));
         let mut row_students: BTreeSet<&str> =
             row_students.map(|entry| entry.id.as_str()).collect();
         if is_row && row_students.is_empty() {
@@ -406,7 +384,8 @@ fn check_unused_columns(
                 .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
         // A table may have two columns with the same meaning: one with the standard heading, and
         // one with a synonym. Ignoring the column with the synonym is then not an error.
-        let is_synonym = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
+        let is_synonym =
+            Column::from_heading(heading).is_some_and(|column| table.exactly(column).is_some());
         ensure!(
             !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
             "the column `{heading}` seems meant to change grades, but would be ignored. Rename the \
@@ -478,7 +457,8 @@ fn is_id_column(column: Column) -> bool {
 fn id_cells(table: &Table, row: &Row) -> Vec<String> {
     let id_column = table.first(Column::Id);
     let is_other = |index: &usize| {
-        Some(*index) != id_column && Column::of(&table.headings[*index]).is_some_and(is_id_column)
+        Some(*index) != id_column
+            && Column::from_heading(&table.headings[*index]).is_some_and(is_id_column)
     };
     let cells = id_column.into_iter().chain(table.identifying().filter(is_other));
     cells.map(|index| names::plain(&row.cells[index])).filter(|cell| !cell.is_empty()).collect()
@@ -486,16 +466,22 @@ fn id_cells(table: &Table, row: &Row) -> Vec<String> {
 
 /// Returns the exception for the submission `id`. If the submission has no exception itself,
 /// returns the exception for the nearest folder that contains the submission.
-pub fn of<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&'a Exception> {
-    let matching = exceptions.iter().filter(|(name, _)| names::means(name, id));
+pub fn for_submission<'a>(
+    exceptions: &'a BTreeMap<String, Exception>,
+    id: &str,
+) -> Option<&'a Exception> {
+    let matching = exceptions.iter().filter(|(name, _)| names::refers_to(name, id));
     matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
 }
 
 /// Fails if an exception, such as a deadline extension, has disappeared. `before` lists the
 /// submissions that had an exception in an earlier invocation. Losing an exception would change the
 /// points, and the instructor may simply have forgotten to pass the exceptions file.
-pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
-    let missing_ids = before.iter().filter(|id| of(exceptions, id).is_none());
+pub fn check_none_removed(
+    exceptions: &BTreeMap<String, Exception>,
+    before: &[String],
+) -> Result<()> {
+    let missing_ids = before.iter().filter(|id| for_submission(exceptions, id).is_none());
     let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();
     if missing_ids.is_empty() {
         return Ok(());
@@ -523,7 +509,8 @@ mod tests {
     #[test]
     fn exception_lookup_prefers_the_most_specific_submission_id() {
         let exceptions = exceptions(&["ann", "ann/b", "'@bob"]);
-        let reason = |id: &str| of(&exceptions, id).and_then(|found| found.reason.as_deref());
+        let reason =
+            |id: &str| for_submission(&exceptions, id).and_then(|found| found.reason.as_deref());
         assert_eq!(reason("ann/a"), Some("ann"));
         assert_eq!(reason("ann/b"), Some("ann/b"));
         assert_eq!(reason("@bob"), Some("'@bob"));
@@ -557,8 +544,8 @@ mod tests {
     fn error_lists_students_who_were_removed_from_the_exceptions_table() {
         let current = exceptions(&["ann"]);
         let before = ["ann", "bob", "cy"].map(str::to_owned);
-        check_kept(&current, &before[..1]).expect("it is there");
-        let error = check_kept(&current, &before).expect_err("two are missing");
+        check_none_removed(&current, &before[..1]).expect("it is there");
+        let error = check_none_removed(&current, &before).expect_err("two are missing");
         assert!(error.to_string().contains("points would change: bob, cy. "), "{error}");
     }
 }

@@ -2,16 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use class_import_export::package::finder::{self, Finds};
+use class_import_export::package::finder::{self, SearchResult};
 use class_import_export::unpack::workspace::Workspace;
 use grader_base::interface::Find;
 use grader_go::plan::course::Course;
 use grader_go::plan::handed_in;
 use protocol::harmless;
 
-use super::digests::Digests;
 use super::starter::{Overlay, Starters};
 use super::{modules, overlay, tested_files};
+use crate::build;
 use crate::build::manifest::Manifest;
 use crate::package::{self, NODE_MANIFEST};
 use crate::plan::finders::{CommandFinder, RustFinder};
@@ -49,11 +49,13 @@ impl SubmissionKind {
 
 /// Finds the submissions in a folder for `class-import-export`, and combines incomplete
 /// submissions with a starter.
-#[derive(Debug)]
 pub struct Finder {
     pub kind: SubmissionKind,
     pub starters: Starters,
-    pub digests: Digests,
+    /// Computes the digest (content hash) that identifies a submission in the records of a class.
+    pub digest: Box<dyn Fn(&Source) -> String + Send + Sync>,
+    /// Whether a server package inside another server package counts as a submission.
+    pub finds_nested_servers: bool,
 }
 
 impl finder::Finder for Finder {
@@ -69,7 +71,7 @@ impl finder::Finder for Finder {
 
     /// Returns the submissions in `folder`. Unmodified starters are omitted if there are other
     /// submissions.
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Source> {
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> SearchResult<Source> {
         let is_untouched = |candidate: &Found<Source>| {
             candidate.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
         };
@@ -89,14 +91,11 @@ impl finder::Finder for Finder {
         }
         // Skip a server package that is nested in another server package. As with Rust packages,
         // the nested package is a backup or an editor's copy of the manifest.
-        //
-        // Keep the nested package if an older toolkit version first graded the class. The class's
-        // grades may then contain a row or an instructor's answer for that package.
         let is_server =
             |candidate: &&Found<Source>| matches!(&candidate.package, Ok(Source::Command(_)));
         let server_folders: Vec<PathBuf> =
             others.iter().filter(is_server).map(|server| server.path.clone()).collect();
-        if !self.digests.is_legacy_class() {
+        if !self.finds_nested_servers {
             others.retain(|candidate| {
                 let is_inside = candidate
                     .path
@@ -107,12 +106,7 @@ impl finder::Finder for Finder {
             });
         }
         if others.is_empty() {
-            return Finds {
-                found: starters,
-                is_work: false,
-                notes: Vec::new(),
-                guesses: Vec::new(),
-            };
+            return SearchResult { found: starters, is_work: false, notes: Vec::new() };
         }
         let note = |starter: &Found<Source>| {
             let name = starter.path.strip_prefix(folder).unwrap_or(&starter.path);
@@ -141,18 +135,18 @@ impl finder::Finder for Finder {
                     .into(),
             );
         }
-        Finds { found: others, is_work, notes, guesses: Vec::new() }
+        SearchResult { found: others, is_work, notes }
     }
 
     fn digest(&self, source: &Source) -> String {
-        self.digests.digest(source)
+        (self.digest)(source)
     }
 
-    fn tested(&self, source: &Source) -> Vec<PathBuf> {
+    fn tested_files(&self, source: &Source) -> Vec<PathBuf> {
         tested_files::tested_paths(source)
     }
 
-    fn overwritten(&self, source: &Source) -> Vec<PathBuf> {
+    fn overwritten_files(&self, source: &Source) -> Vec<PathBuf> {
         tested_files::overwritten_paths(source)
     }
 
@@ -160,7 +154,7 @@ impl finder::Finder for Finder {
         tested_files::is_auxiliary(file, top)
     }
 
-    fn is_given(&self, file: &Path, top: &Path) -> bool {
+    fn is_starter_file(&self, file: &Path, top: &Path) -> bool {
         let ancestors = file.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(top));
         let found = ancestors.flat_map(|ancestor| self.search_with_backends(ancestor, top, 1));
         let mut starters = found
@@ -171,26 +165,29 @@ impl finder::Finder for Finder {
                 .any(|starter| tested_files::tested_paths(&starter).iter().any(|path| path == file))
     }
 
-    fn laid_over_starter(
+    fn overlay_on_starter(
         &self,
         folder: &Path,
-        finds: &Finds<Source>,
+        finds: &SearchResult<Source>,
         workspace: &Workspace,
-    ) -> class_import_export::Result<Option<Finds<Source>>> {
+    ) -> class_import_export::Result<Option<SearchResult<Source>>> {
         let combined = self
             .combine_with_starter(folder, finds)
             .map(|overlay| overlay.write(workspace))
             .transpose()?;
-        Ok(combined.map(|(folder, note)| Finds {
+        Ok(combined.map(|(folder, note)| SearchResult {
             found: self.search_with_backends(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
-            guesses: Vec::new(),
         }))
     }
 }
 
 impl Finder {
+    pub fn new(kind: SubmissionKind, starters: Starters) -> Self {
+        Self { kind, starters, digest: Box::new(build::digest), finds_nested_servers: false }
+    }
+
     /// Returns whether `source` is a starter in which no source file was changed.
     pub fn is_starter(&self, source: &Source) -> bool {
         self.starters.is_untouched(source)
@@ -214,7 +211,7 @@ impl Finder {
     /// Combines the student's files in `folder` with a starter, to form a complete package. `finds`
     /// is the result of searching `folder`. Returns `None` if `finds` already contains a complete
     /// package by the student, or if no starter fits.
-    fn combine_with_starter(&self, folder: &Path, finds: &Finds<Source>) -> Option<Overlay> {
+    fn combine_with_starter(&self, folder: &Path, finds: &SearchResult<Source>) -> Option<Overlay> {
         let untouched: Vec<&Path> = match &finds.found[..] {
             _ if folder.is_symlink() || finds.is_work => return None,
             [Found { package: Ok(source), path }] if self.is_partial(source) => {

@@ -204,22 +204,6 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 best.location.name
             ));
         }
-        for guess in &best.finds.guesses {
-            let facts = format!("{guess} {}", best.digest(self.finder));
-            let doubt = Doubt::new(
-                Topic::Upload,
-                &[&self.upload_name, &facts],
-                &format!(
-                    "`grader` had to guess how to read the upload: {guess}. Is this guess correct?"
-                ),
-            )
-            .with_problem_key(&stored_keys::guess(guess));
-            self.answer_or_record(
-                doubt
-                    .with_possibility(Role::IfBetter)
-                    .with_accept("keep-score", "keep the current score"),
-            );
-        }
         Some(best.clone())
     }
 
@@ -339,7 +323,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         found.get(1)?;
         let to_option = |package: &Found<F::Package>| {
             let relative =
-                names::of_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
+                names::from_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
             let name = if relative.is_empty() { ".".to_owned() } else { harmless::line(&relative) };
             let hash = question_digest(package, self.finder);
             GradingOption {

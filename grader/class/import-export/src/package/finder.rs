@@ -6,7 +6,6 @@ pub use handin::{Found, Gradable, NoPackage};
 
 use crate::Result;
 use crate::unpack::workspace::Workspace;
-use handin::folders::files_below;
 
 /// The rules for finding submissions in folders.
 pub trait Finder: Sync {
@@ -22,44 +21,26 @@ pub trait Finder: Sync {
 
     /// Returns the submissions in `folder` and in its subfolders, at most `depth` levels down.
     /// Symlinks are followed only if their target is inside `root`.
-    fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
+    fn all(&self, folder: &Path, root: &Path, depth: usize) -> SearchResult<Self::Package>;
 
     /// Returns the digest that identifies the content of `package` in the records of the class.
-    fn digest(&self, package: &Self::Package) -> String {
-        Self::Package::digest(Ok(package))
-    }
+    fn digest(&self, package: &Self::Package) -> String;
 
     /// Returns the canonical paths of the source files of `package` that the tests run.
-    fn tested(&self, package: &Self::Package) -> Vec<PathBuf> {
-        files_below(package.path())
-    }
+    fn tested_files(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns the files of `package` in which the student wrote code, but which the course
     /// overwrites with its own files before testing. These files are not tested. The instructor
     /// also cannot choose to test them in place of another file.
-    #[doc(hidden)]
-    fn overwritten(&self, _package: &Self::Package) -> Vec<PathBuf> {
-        Vec::new()
-    }
+    fn overwritten_files(&self, package: &Self::Package) -> Vec<PathBuf>;
 
     /// Returns `true` if `file` in the folder `top` is a test, a tool or a library, and therefore
     /// not a solution.
-    fn is_auxiliary(&self, _file: &Path, _top: &Path) -> bool {
-        false
-    }
+    fn is_auxiliary(&self, file: &Path, top: &Path) -> bool;
 
     /// Returns `true` if `file` in the folder `top` is an unchanged file from the starter code that
     /// the course gave to the students.
-    fn is_given(&self, _file: &Path, _top: &Path) -> bool {
-        false
-    }
-
-    /// This method is never called, because [`tested`](Self::tested) gives more information. It
-    /// exists because finders written for version 1.0 implement it.
-    #[doc(hidden)]
-    fn has_single_files(&self, _folder: &Path, _finds: &Finds<Self::Package>) -> bool {
-        false
-    }
+    fn is_starter_file(&self, file: &Path, top: &Path) -> bool;
 
     /// Builds a complete package for a student who uploaded only individual source files. The
     /// package is a copy of the course's starter code in `workspace`. The student's files from
@@ -67,17 +48,17 @@ pub trait Finder: Sync {
     ///
     /// `finds` is the result of searching `folder`. Returns `None` if no package is built, for
     /// example because none of the files belongs in the starter code.
-    fn laid_over_starter(
+    fn overlay_on_starter(
         &self,
         folder: &Path,
-        finds: &Finds<Self::Package>,
+        finds: &SearchResult<Self::Package>,
         workspace: &Workspace,
-    ) -> Result<Option<Finds<Self::Package>>>;
+    ) -> Result<Option<SearchResult<Self::Package>>>;
 }
 
 /// The result of searching one folder for submissions.
 #[derive(Clone, Debug)]
-pub struct Finds<S> {
+pub struct SearchResult<S> {
     /// The submissions that were found. If there are none, contains one entry with the reason.
     pub found: Vec<Found<S>>,
     /// Whether the submissions are the student's work. False for the course's unchanged starter
@@ -85,13 +66,9 @@ pub struct Finds<S> {
     pub is_work: bool,
     /// Notes that tell the user which files were chosen and which were skipped.
     pub notes: Vec<String>,
-    /// A short description of each guess that the finder made. The instructor is asked to confirm
-    /// each guess, and the ID of that question includes a hash of the description. Rewording a
-    /// description therefore invalidates the stored answers.
-    pub guesses: Vec<String>,
 }
 
-impl<S> Finds<S> {
+impl<S> SearchResult<S> {
     /// Returns `true` if at least one submission was found.
     pub fn has_any(&self) -> bool {
         self.found.iter().any(|entry| entry.package.is_ok())
@@ -106,11 +83,4 @@ pub(crate) fn question_digest<F: Finder>(found: &Found<F::Package>, finder: &F) 
         Ok(package) => finder.digest(package),
         Err(_) => crate::unpack::content::hash(&found.path),
     }
-}
-
-/// Returns the digest of the package in `found`, or of the reason why there is no package. See
-/// [`Finder::digest`].
-pub fn digest_of<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {
-    let package = found.package.as_ref();
-    package.map_or_else(|reason| F::Package::digest(Err(reason)), |package| finder.digest(package))
 }

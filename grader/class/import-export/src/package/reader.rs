@@ -64,7 +64,7 @@ impl<F: Finder> Reader<'_, F> {
         workspace: &Workspace,
     ) -> Result<UploadContents<F::Package>> {
         let mut doubts =
-            DoubtCollector::new(self.finder, self.assumptions, names::of_path(&upload.name));
+            DoubtCollector::new(self.finder, self.assumptions, names::from_path(&upload.name));
         let mut search = Search::new(self.finder, workspace);
         search.failures.extend(upload.rejection_reason.clone());
         let attempts = upload.attempts();

@@ -34,8 +34,8 @@ impl Target {
         let written = names::with_slashes(folder, list.table.cell(row, Column::Path)?);
         let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
         let is_inside = Path::new(&written).components().all(is_down);
-        let path: PathBuf = names::folder(folder, &written).components().collect();
-        let name = names::of_path(path.trim_prefix(folder));
+        let path: PathBuf = names::resolve_path(folder, &written).components().collect();
+        let name = names::from_path(path.trim_prefix(folder));
         Some(Self { path, is_inside, name })
     }
 }
@@ -164,7 +164,7 @@ fn add_unlisted(
 ) {
     let taken = matches.matched_authors();
     for (index, author) in authors.iter().enumerate().filter(|(index, _)| !taken.contains(index)) {
-        class.unlisted.push(author.label());
+        class.unlisted.push(author.to_unlisted());
         if let Some(question) = questions.get(index).and_then(Option::as_ref) {
             class.register_account(author.upload, Some(folder.to_owned()));
             let member = class.author_member(author, Some(question));

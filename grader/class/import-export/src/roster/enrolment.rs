@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use reports::class::{List as StoredList, Question};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::author::Author;
+use super::author::{Author, Unlisted};
 use super::matching::LineMatch;
 use crate::download::Download;
 use crate::lookup::{key, mailbox, name_keys};
@@ -32,8 +32,8 @@ pub struct Roster {
     pub list: Option<StoredList>,
     /// The columns of the student list that were used to match students with uploads.
     pub matched_by: Vec<String>,
-    /// The names of the students who uploaded something but are not on the student list.
-    pub unlisted: Vec<String>,
+    /// The students who uploaded something but are not on the student list.
+    pub unlisted: Vec<Unlisted>,
 }
 
 /// The upload of one account (a platform's user, a folder or a repository) in the current download.
@@ -53,7 +53,7 @@ pub(super) struct Enrolment {
     /// For each row of the student list, the index of its student in `members`.
     pub(super) member_indices: Vec<usize>,
     pub(super) matched_by: Vec<String>,
-    pub(super) unlisted: Vec<String>,
+    pub(super) unlisted: Vec<Unlisted>,
 }
 
 impl Enrolment {
@@ -61,7 +61,7 @@ impl Enrolment {
     /// that account name, an apostrophe is appended to the name.
     pub(super) fn register_account(&mut self, upload: &Upload, root: Option<PathBuf>) -> String {
         let first_path = |upload: &Upload| upload.parts.first().map(|part| part.path.clone());
-        let mut name = names::of_path(&upload.name);
+        let mut name = names::from_path(&upload.name);
         while self
             .inboxes
             .get(&name)
@@ -100,7 +100,8 @@ impl Enrolment {
         author: &Author<'_>,
         question: Option<&Question>,
     ) -> Member {
-        let mut member = self.new_member(names::of_path(&author.upload.name), author.upload, None);
+        let mut member =
+            self.new_member(names::from_path(&author.upload.name), author.upload, None);
         member.questions.extend(question.cloned());
         member.is_author = author.upload.people.first() == author.person;
         add_author_details(&mut member, author);
@@ -134,13 +135,14 @@ impl Enrolment {
         loop {
             let mut count = BTreeMap::<String, usize>::new();
             for member in &self.members {
-                *count.entry(names::seen(&member.id)).or_default() += 1;
+                *count.entry(names::as_displayed(&member.id)).or_default() += 1;
             }
             if count.len() == self.members.len() {
                 return;
             }
             let mut hashes = BTreeSet::new();
-            for member in self.members.iter_mut().filter(|entry| count[&names::seen(&entry.id)] > 1)
+            for member in
+                self.members.iter_mut().filter(|entry| count[&names::as_displayed(&entry.id)] > 1)
             {
                 let path = member.upload_paths.first().map(|path| path.as_os_str().as_bytes());
                 let mut hash = xxh3_64(path.unwrap_or_default());

@@ -36,7 +36,6 @@ type FileTime = (i64, i64);
 
 /// An unpacked folder that someone has edited.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Edit {
     /// The folder into which the files were unpacked. In the stored JSON, this path is relative to
     /// the workspace.
@@ -185,7 +184,7 @@ impl Edit {
     /// If no hashes were recorded before the edit, the files cannot be compared. The result is then
     /// `true` only if both folders have the same path and were unpacked from the same version of
     /// the source.
-    pub fn began_as(&self, inside: &Path, today: &Path) -> bool {
+    pub fn matches_before_edit(&self, inside: &Path, today: &Path) -> bool {
         let Some(before) = &self.before else {
             let has_same_source =
                 read_record(&self.folder).is_some_and(|record| record.0 == self.stamp);
