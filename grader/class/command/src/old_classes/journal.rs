@@ -56,7 +56,7 @@ pub(super) fn convert_version_1_rows(grades: &mut RecordedGrades, out: &Path) ->
         }
         if !entry.can_be_rescored() {
             match Report::read(&link.join(JSON_REPORT)) {
-                Ok(report) => entry.counts = SuiteCounts::of(&report),
+                Ok(report) => entry.counts = SuiteCounts::from_report(&report),
                 Err(error) => terminal::warn(&format!(
                     "cannot recompute the points of submission `{}`, because its report cannot be \
                      read: {error}. Restore the report from a backup",
