@@ -1,9 +1,10 @@
 //! Groups the failed runs of a test by equivalent failures.
 //!
-//! Two failures belong to the same group if they have the same kind, source location and message.
-//! Numbers in messages are ignored, so "server 2 committed 105 at index 7" and "server 0 committed
-//! 101 at index 3" are in one group. For property violations and liveness failures, the message and
-//! the location are ignored, because one bug can produce many different messages.
+//! Two failures belong to the same group if the same check has created them (`Failure::key`), and
+//! if they have the same kind and source location, and their hints name the same parts. Messages
+//! are never compared. A panic is identified by its location alone. Property violations and
+//! liveness failures are grouped only by their kind and property, because one bug can trigger many
+//! different checks.
 //!
 //! A course's test in Go goes on after a violation, and may then fail for an unrelated reason. Such
 //! runs are also grouped by the failure that ended them. If the violation occurs in most passing
@@ -18,8 +19,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use protocol::hint::Explanation;
-use protocol::{Failure, FailureKind, cut};
+use protocol::hint::Part;
+pub use protocol::shape;
+use protocol::{Failure, FailureKey, FailureKind, cut};
 
 use crate::model::{FailureGroup, Seed};
 use crate::outcome::{Noted, RunOutcome};
@@ -43,37 +45,47 @@ pub struct Key {
     kind: FailureKind,
     property: Option<String>,
     location: Option<String>,
-    shape: String,
+    check: Option<FailureKey>,
+    /// The parts that the hint names. One check can find different causes.
+    parts: Vec<Part>,
 }
 
 impl Key {
     /// Computes the key that groups `failure` with other failures of the same test.
     pub fn of(failure: &Failure) -> Self {
-        let uses_message = failure.property.is_none() && failure.kind != FailureKind::Liveness;
-        Self {
-            kind: failure.kind,
-            property: failure.property.as_deref().map(cut),
-            location: failure.location.as_deref().filter(|_| uses_message).map(cut),
-            shape: if uses_message { shape(&cut(&failure.message)) } else { String::new() },
+        let key = Self::of_kind(failure);
+        if failure.property.is_some() || failure.kind == FailureKind::Liveness {
+            return key;
         }
+        let location = failure.location.as_deref().map(cut);
+        if failure.kind == FailureKind::Panic && location.is_some() {
+            return Self { location, ..key };
+        }
+        let parts = failure.hint.as_ref().map_or_default(|hint| hint.parts().to_vec());
+        Self { location, check: Some(failure.key), parts, ..key }
+    }
+
+    /// Computes the key that depends only on the kind and the property of `failure`.
+    pub(crate) fn of_kind(failure: &Failure) -> Self {
+        let property = failure.property.as_deref().map(cut);
+        Self { kind: failure.kind, property, location: None, check: None, parts: Vec::new() }
     }
 
     /// Computes the key that groups failures of different tests by their common cause.
     ///
-    /// A failed check is keyed without its location, because each test checks on a different line.
-    /// A crash with a known location is keyed without its message, because one line can crash with
-    /// many messages. Failures with a hint are grouped by that hint.
+    /// A failed check is keyed without its location, because each test in Go checks on a different
+    /// line. A crash with a known location is keyed by that location, because one line can crash in
+    /// many ways. Failures with a hint are grouped by that hint.
     pub fn across_tests(failure: &Failure) -> Self {
-        let key = Self::of(failure);
-        let mut texts = std::iter::once(&failure.message).chain(failure.details.first());
-        if let Some(hint) = texts.find_map(|text| Explanation::parse(text).hint) {
-            let shape = shape(&hint.to_string());
-            return Self { kind: FailureKind::Liveness, location: None, shape, ..key };
+        if let Some(hint) = failure.hint.as_ref().or(failure.detail_hint.as_ref()) {
+            let check = Some(FailureKey::from_text(&hint.to_string()));
+            return Self { kind: FailureKind::Liveness, check, ..Self::of_kind(failure) };
         }
+        let key = Self::of(failure);
         match failure.kind {
             FailureKind::Check => Self { location: None, ..key },
-            FailureKind::Liveness => Self { shape: shape(&cut(&failure.message)), ..key },
-            _ if key.location.is_some() => Self { shape: String::new(), ..key },
+            FailureKind::Liveness => Self { check: Some(failure.key), ..key },
+            _ if key.location.is_some() => Self { check: None, ..key },
             _ => key,
         }
     }
@@ -287,7 +299,8 @@ impl FailureGroup {
     /// Creates a group for a single failure. `replay` is the command line that repeats the failure.
     /// The fields that come from a run, such as the seeds and the output, are left empty.
     pub(crate) fn from_failure(failure: Failure, replay: String) -> Self {
-        let Failure { kind, message, property, step, location, details } = failure.bounded();
+        let Failure { kind, message, property, step, location, details, hint, detail_hint, key } =
+            failure.bounded();
         Self {
             kind,
             property,
@@ -295,6 +308,9 @@ impl FailureGroup {
             location,
             step,
             details,
+            hint,
+            detail_hint,
+            key,
             runs: 1,
             seeds: Vec::new(),
             replay,
@@ -319,63 +335,51 @@ fn output_tail(lines: &[String]) -> Vec<String> {
     lines[lines.len().saturating_sub(OUTPUT_LINES)..].iter().map(truncate).collect()
 }
 
-/// The separators that can appear between the numbers of a list in a message.
-const LIST_SEPARATORS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
-
-/// Returns `message` with each number and each list of numbers replaced by `#`. The result is the
-/// same for messages that differ only in indices, terms, server IDs or times.
-#[doc(hidden)]
-pub fn shape(message: &str) -> String {
-    let mut shape = String::with_capacity(message.len());
-    let mut rest = message.chars().peekable();
-    while let Some(c) = rest.next() {
-        if !c.is_ascii_digit() {
-            shape.push(c);
-            continue;
-        }
-        while rest.next_if(|c| c.is_ascii_alphanumeric() || *c == '.').is_some() {}
-        // Collapse a list of numbers into one `#`, because list lengths differ between runs.
-        // "servers 1 and 2" must get the same shape as "server 1".
-        let in_list =
-            |separator| shape.strip_suffix(separator).filter(|prefix| prefix.ends_with('#'));
-        if let Some(list) = LIST_SEPARATORS.into_iter().find_map(in_list) {
-            shape.truncate(list.len());
-        } else if let Some(singular) = shape.strip_suffix("servers ") {
-            shape = format!("{singular}server #");
-        } else {
-            shape.push('#');
-        }
-    }
-    shape
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn failure_grouping_ignores_numbers_in_messages() {
-        assert_eq!(shape("server 2 committed 105 at index 7"), "server # committed # at index #");
-        assert_eq!(shape("servers [0, 1, 2] agree"), shape("servers [3, 4] agree"));
-        assert_eq!(shape("after 1.25s"), shape("after 350ms"));
-        assert_eq!(shape("hash 0x1f2e"), shape("hash 0x9"));
-        assert_eq!(shape("it reads \"2;3;7;\""), shape("it reads \"9;\""));
-        assert_eq!(shape("not at servers 0, 2 and 3"), shape("not at server 1"));
+    /// Returns the failures of several runs. `words` returns the message for the index of a run.
+    fn failures(words: impl Fn(usize) -> String) -> Vec<Failure> {
+        use FailureKind::{Liveness, Panic, Safety};
+        let no_leader = |run| Failure::check(words(run));
+        let panic = |run, location: &str| Failure {
+            location: Some(location.to_owned()),
+            key: FailureKey::from_text(&words(run)),
+            ..Failure::new(Panic, words(run))
+        };
+        let violation = |run, property: &str| Failure {
+            property: Some(property.into()),
+            ..Failure::new(Safety, words(run))
+        };
+        vec![
+            no_leader(0),
+            no_leader(1),
+            Failure::check(words(2)),
+            no_leader(3).with_hint(Part::Voting.advise(words(3))),
+            no_leader(4).with_hint(Part::Voting.advise(words(4))),
+            no_leader(5).distinguished_by("another case"),
+            panic(6, "src/log.rs:7:9"),
+            panic(7, "src/log.rs:7:9"),
+            panic(8, "src/log.rs:8:9"),
+            violation(9, "election safety"),
+            violation(10, "election safety").distinguished_by("another check"),
+            violation(11, "log matching"),
+            Failure::new(Liveness, words(12)),
+            Failure::new(Liveness, words(13)),
+        ]
     }
 
     #[test]
-    fn violations_of_the_same_property_are_grouped_regardless_of_message() {
-        use FailureKind::{Check, Liveness, Safety};
-        let key_for = |kind, property: Option<&str>, message: &str| {
-            let property = property.map(Into::into);
-            Key::of(&Failure { property, ..Failure::new(kind, message) })
-        };
-        let election = key_for(Safety, Some("election safety"), "servers 1 and 2 lead term 3");
-        assert_eq!(election, key_for(Safety, Some("election safety"), "two leaders in term 4"));
-        assert_ne!(election, key_for(Safety, Some("log matching"), "servers 1 and 2 lead term 3"));
-        assert_eq!(key_for(Liveness, None, "a"), key_for(Liveness, None, "b"));
-        assert_eq!(key_for(Check, None, "index 1"), key_for(Check, None, "index 2"));
-        assert_ne!(key_for(Check, None, "a"), key_for(Check, None, "b"));
+    fn rewording_messages_leaves_the_groups_unchanged() {
+        let wordings: [fn(usize) -> String; 2] =
+            [|_| "always the same".to_owned(), |run| "never the same ".repeat(run + 1)];
+        for words in wordings {
+            let keys: Vec<Key> = failures(words).iter().map(Key::of).collect();
+            let first_run_of_group = |key| keys.iter().position(|other| other == key).unwrap();
+            let groups: Vec<usize> = keys.iter().map(first_run_of_group).collect();
+            assert_eq!(groups, [0, 0, 2, 3, 3, 5, 6, 6, 8, 9, 9, 11, 12, 12]);
+        }
     }
 
     #[test]
@@ -386,12 +390,5 @@ mod tests {
         assert_eq!(tail.len(), OUTPUT_LINES);
         assert!(tail[0].starts_with("30 ä") && tail[9].ends_with("ä…"), "{tail:?}");
         assert!(tail.iter().all(|line| line.chars().count() == MAX_OUTPUT_LINE_CHARS + 1));
-    }
-
-    #[test]
-    fn failure_grouping_separates_messages_with_different_words() {
-        assert_ne!(shape("two leaders in term 3"), shape("no leader in term 3"));
-        assert_eq!(shape("no number"), "no number");
-        assert_eq!(shape("größer als 3"), "größer als #");
     }
 }

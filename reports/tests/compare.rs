@@ -175,10 +175,12 @@ fn comparison_lists_new_failure_messages() {
 }
 
 #[test]
-fn failure_reworded_by_another_grader_version_is_not_listed_as_new() {
+fn failure_is_listed_as_new_only_if_the_same_grader_version_gives_it_another_key() {
     let before = report_with_failures(50, 50);
     let mut after = before.clone();
     after.suites[0].tests[0].failures[0].message = "the same failure in other words".into();
+    assert_eq!(compare(&before, &after).tests[0].new_failures, [""; 0]);
+    after.suites[0].tests[0].failures[0].key = protocol::FailureKey::from_caller();
     assert_eq!(compare(&before, &after).tests[0].new_failures.len(), 1);
     after.tool.version = "99.0.0".into();
     assert_eq!(compare(&before, &after).tests[0].new_failures, [""; 0]);

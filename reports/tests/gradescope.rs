@@ -274,11 +274,7 @@ fn output_of_a_failed_run_appears_only_under_the_test_that_failed() {
 fn gradescope_output_limits_the_number_of_failures_per_test() {
     let runs = (0..20).map(|i| {
         let failure = if i % 2 == 0 { panic_failure() } else { disagreement_failure(i) };
-        failed_run(
-            0,
-            i,
-            Failure { message: failure.message.clone() + &" x".repeat(i as usize), ..failure },
-        )
+        failed_run(0, i, failure.distinguished_by(i))
     });
     let report = build_report(vec![part2_suite(1)], 20, runs, false);
     let json = results_without_tests(&render_results(&report, &Scheme::default()));

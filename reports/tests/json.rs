@@ -87,7 +87,8 @@ fn json_report_matches_the_schema() {
 fn report_schema_rejects_unknown_fields_and_missing_required_fields() {
     // These fields are optional, because the first release did not write them and its reports must
     // stay valid.
-    let optional_fields = ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output"];
+    let optional_fields =
+        ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output", "key"];
     let schema = report_schema();
     let mut in_part = flaky_report();
     in_part.sandbox = Some(sandbox("auto", [Some("this kernel has no landlock"), None, None]));

@@ -18,8 +18,10 @@ fn single_test_report(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
     build_report(vec![part2_suite(1)], 50, runs, false)
 }
 
+/// Returns the failure of a check that has `message`. Each message stands for a different check.
 fn failure_with_message(message: &str) -> Failure {
     Failure { message: message.to_owned(), details: Vec::new(), ..disagreement_failure(0) }
+        .distinguished_by(message)
 }
 
 #[test]

@@ -217,7 +217,7 @@ fn report_truncates_a_long_list_of_distinct_failures() {
     let runs = (0..60).map(|iteration| {
         let name = char::from_u32(0x4e00 + iteration as u32).unwrap();
         let failure = Failure { message: format!("way {name}"), ..disagreement_failure(iteration) };
-        failed_run(0, iteration, failure)
+        failed_run(0, iteration, failure.distinguished_by(name))
     });
     assert_snapshot!(render_plain(&build_report(vec![part2_suite(1)], 60, runs, false), 80));
 }
@@ -227,10 +227,10 @@ fn report_sanitizes_control_characters_in_untrusted_text() {
     let failure = Failure {
         kind: FailureKind::Panic,
         message: format!("\u{1b}]0;owned\u{7} \u{202e}reversed\r\n{}", "x".repeat(10_000_000)),
-        property: None,
         step: Some("\u{1b}[2J".to_owned()),
         location: Some("src/\u{8}.rs".to_owned()),
         details: vec!["\u{1b}[31m".to_owned(); 1_000],
+        ..Failure::check("").with_hint(protocol::hint::Hint::from_words("\u{1b}[2J"))
     };
     let text = render_plain(
         &build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, failure)], false),

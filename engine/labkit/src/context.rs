@@ -17,6 +17,7 @@ use labapi::Submission;
 use labrpc::Network;
 use labrt::diagnosis::{dismiss_clues, has_branched};
 use labrt::waits::{self, Thread, explained};
+use protocol::hint::Explanation;
 use protocol::{Lead, Limits, Locks};
 
 use crate::Failure;
@@ -151,7 +152,7 @@ impl Context {
     }
 
     /// Creates a failure at the current step. `message` should be one line that gives the expected
-    /// and the actual result.
+    /// and the actual result. It can be a `String` or a `&str`, as for [`Failure::new`].
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -161,7 +162,8 @@ impl Context {
     /// ```
     #[must_use = "creating a `Failure` does not fail the test. Return the `Failure`, or pass it to \
                   `Context::fail`"]
-    pub fn failure(&self, message: impl Into<String>) -> Failure {
+    #[track_caller]
+    pub fn failure(&self, message: impl Into<Explanation>) -> Failure {
         Failure { step: self.with_state(|state| state.format_step()), ..Failure::check(message) }
     }
 
@@ -183,21 +185,33 @@ impl Context {
     #[doc(alias = "timeout")]
     #[must_use = "creating a `Failure` does not fail the test. Return the `Failure`, or pass it to \
                   `Context::fail`"]
-    pub fn overdue(&self, message: impl Into<String>) -> Failure {
-        let threads_by_node = self.threads_by_node();
-        let now = labrt::world::elapsed();
-        if waits::has_culprit(&threads_by_node, now) {
+    #[track_caller]
+    pub fn overdue(&self, message: impl Into<Explanation>) -> Failure {
+        let (explanation, details, has_culprit) = self.explain_waits(message.into());
+        if has_culprit {
             dismiss_clues();
         }
-        let (message, details) = explained(message.into(), &threads_by_node, now);
-        Failure { details, ..self.failure(message) }
+        Failure { details, ..self.failure(explanation) }.distinguished_by(has_culprit)
     }
 
     /// Adds the message of [`overdue`](Self::overdue) as a warning. The run goes on, so a clue can
     /// still explain a later failure.
     #[doc(hidden)]
-    pub fn warn_overdue(&self, message: String) {
-        self.warn(explained(message, &self.threads_by_node(), labrt::world::elapsed()).0);
+    pub fn warn_overdue(&self, message: Explanation) {
+        self.warn(self.explain_waits(message).0.to_string());
+    }
+
+    /// Returns the extended `explanation`, the lines that describe all waits, and whether one
+    /// thread blocks the others. The description of such a thread replaces the hint.
+    fn explain_waits(&self, explanation: Explanation) -> (Explanation, Vec<String>, bool) {
+        let (threads_by_node, now) = (self.threads_by_node(), labrt::world::elapsed());
+        let has_culprit = waits::has_culprit(&threads_by_node, now);
+        let (facts, details) = explained(explanation.facts, &threads_by_node, now);
+        (
+            Explanation { facts, hint: explanation.hint.filter(|_| !has_culprit) },
+            details,
+            has_culprit,
+        )
     }
 
     fn threads_by_node(&self) -> Vec<Vec<waits::Thread>> {

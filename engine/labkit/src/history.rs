@@ -39,7 +39,7 @@ use std::fmt;
 use labrt::{trace, world};
 use linearizability::{CheckResult, Diagnosis, History, Symptom, Unit};
 use protocol::LogFocus;
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Hint, Part};
 use protocol::trace::TraceEvent;
 
 use crate::bookkeeping::Lock;
@@ -270,11 +270,10 @@ impl<M: Model> Recorder<M> {
         for op_index in violation.operations {
             trace::remark(TraceEvent::Blame, 0, op_index as u64, format_args!(""));
         }
-        let mut explanation = Explanation::without_hint(violation.sentence);
-        explanation.hint = diagnosis.as_ref().and_then(hint_for);
         Err(Failure {
             details: violation.lines,
-            ..expect::violation(PROPERTY_NAME, explanation.into())
+            hint: diagnosis.as_ref().and_then(hint_for).map(Box::new),
+            ..expect::violation(PROPERTY_NAME, violation.sentence)
         })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use labapi::Submission;
 use labrpc::Network;
 use labrt::time::Duration;
-use labrt::world::{self, Config, End, RuntimeFailure};
+use labrt::world::{self, Config, End};
 
 use crate::{Context, Failure, Result, Test};
 
@@ -60,10 +60,7 @@ fn simulate_boxed(seed: u64, submission: fn() -> Submission, test: BoxedTest) ->
             },
             |failure| *failure,
         ),
-        End::Verdict(verdict) => {
-            let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
-            Failure { location, details, ..Failure::new(kind.into(), message) }
-        }
+        End::Verdict(verdict) => verdict.into_failure(),
     };
     let tally = context.get().map_or_default(Context::tally);
     failure.step = failure.step.or(tally.step);

@@ -38,7 +38,7 @@ thread_local! {
 impl Panic {
     /// Converts the panic to a failure. `label` is the name of the thread that panicked.
     pub(crate) fn into_verdict(self, label: &str) -> RuntimeFailure {
-        let verdict = match unwritten(&self.message) {
+        let mut verdict = match unwritten(&self.message) {
             // Omit the thread's name, because it does not help to identify the unimplemented code.
             Some(message) => RuntimeFailure::new(VerdictKind::NotImplemented, message),
             None => RuntimeFailure::new(
@@ -46,6 +46,8 @@ impl Panic {
                 format!("{label} panicked: {}", self.message),
             ),
         };
+        // The same panic can happen in threads with different names.
+        verdict.key = protocol::FailureKey::from_text(&self.message);
         let verdict = match &self.frames {
             Some(frames) => verdict.with_backtrace(frames),
             None => verdict,

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use protocol::hint::{Explanation, Hint};
 pub use protocol::trace::VerdictKind;
+use protocol::{Failure, FailureKey};
 
 use crate::os::{Frames, source_paths};
 
@@ -33,6 +35,10 @@ pub struct RuntimeFailure {
     /// Additional lines of explanation, such as the list of blocked threads or the calls that led
     /// to the failure.
     pub details: Vec<String>,
+    /// The code that probably causes the failure.
+    pub(crate) hint: Option<Box<Hint>>,
+    /// Identifies the check that detected the failure.
+    pub(crate) key: FailureKey,
     /// The backtrace of the failing thread. [`looked_up`](Self::looked_up) resolves and removes it.
     frames: Option<Box<Frames>>,
     /// Whether `looked_up` adds the calls in the backtrace to the failure's description.
@@ -44,6 +50,7 @@ pub struct RuntimeFailure {
 pub use RuntimeFailure as Verdict;
 
 impl RuntimeFailure {
+    #[track_caller]
     pub(crate) fn new(kind: VerdictKind, message: impl Into<String>) -> Self {
         let message = message.into();
         Self {
@@ -51,6 +58,8 @@ impl RuntimeFailure {
             message,
             location: None,
             details: Vec::new(),
+            hint: None,
+            key: FailureKey::from_caller(),
             frames: None,
             shows_backtrace: true,
         }
@@ -122,6 +131,14 @@ impl RuntimeFailure {
         self
     }
 
+    /// Converts this failure to the failure of a test. This resolves the backtrace, which can take
+    /// seconds.
+    // A `From` implementation would make the error type of `?` ambiguous in the closures of suites.
+    pub fn into_failure(self) -> Failure {
+        let Self { kind, message, location, details, hint, key, .. } = self.looked_up();
+        Failure { message, location, details, hint, key, ..Failure::new(kind.into(), "") }
+    }
+
     #[must_use]
     pub(crate) fn with_details(mut self, details: Vec<String>) -> Self {
         self.details = details;
@@ -153,7 +170,8 @@ pub fn unwritten(message: &str) -> Option<String> {
 
 impl fmt::Display for RuntimeFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.kind, self.message)?;
+        let hint = self.hint.as_deref().cloned();
+        write!(f, "{}: {}", self.kind, Explanation { facts: self.message.clone(), hint })?;
         if let Some(location) = &self.location {
             write!(f, " ({location})")?;
         }

@@ -9,7 +9,6 @@ use std::panic::Location;
 use std::time::Duration;
 
 use protocol::clue::WAITS_WITH_LOCK;
-use protocol::hint::Explanation;
 #[doc(inline)]
 pub use protocol::node::{Held, Thread, Wait};
 
@@ -173,10 +172,8 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 /// );
 /// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
-    // The description of the blocking thread replaces the message's hint.
-    let facts = Explanation::parse(&message).facts;
     let with_culprit = describe_culprit(&message, worlds, now)
-        .map(|culprit| format!("{facts}. Likely cause: {culprit}"));
+        .map(|culprit| format!("{message}. Likely cause: {culprit}"));
     (with_culprit.unwrap_or(message), told(worlds, now))
 }
 

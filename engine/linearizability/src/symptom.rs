@@ -18,17 +18,7 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    const ALL: [Self; 5] = [
-        Self::LostWrite,
-        Self::RepeatedWrite,
-        Self::StaleRead,
-        Self::UnwrittenValue,
-        Self::OwnAppendReturned,
-    ];
-
     /// Returns the phrase that describes this symptom in a failure message.
-    ///
-    /// Do not reword these phrases. They select the hint for a stored report of an earlier release.
     pub(crate) fn phrase(self) -> &'static str {
         match self {
             Self::LostWrite => "A write was lost",
@@ -37,12 +27,6 @@ impl Symptom {
             Self::UnwrittenValue => "No client wrote this value",
             Self::OwnAppendReturned => "The append returned its own effect",
         }
-    }
-
-    /// Returns the symptom that the failure message `message` describes, or `None` if the message
-    /// contains no symptom's phrase.
-    pub fn from_message(message: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|symptom| message.contains(symptom.phrase()))
     }
 }
 

@@ -3,11 +3,13 @@
 use labrt::world::RuntimeFailure;
 use protocol::node::frame::MOST_BYTES;
 use protocol::node::{Output, Report};
+use protocol::{Failure, FailureKey};
 
 /// Converts a runtime failure into the `Verdict` output, which is the last output of a node.
 pub(crate) fn failure_output(verdict: RuntimeFailure) -> Output {
-    let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
-    Output::Verdict { kind: Some(kind), message, location, details }
+    let kind = Some(verdict.kind);
+    let Failure { message, location, details, hint, key, .. } = verdict.into_failure();
+    Output::Verdict { kind, message, location, details, hint, key }
 }
 
 /// Returns a failure report that is sent instead of an oversized report. `bytes` is the size of the
@@ -19,6 +21,13 @@ pub(crate) fn oversize_failure_report(bytes: usize) -> Report {
         bytes >> 20,
         MOST_BYTES >> 20
     );
-    let events = vec![Output::Verdict { kind: None, message, location: None, details: Vec::new() }];
+    let events = vec![Output::Verdict {
+        kind: None,
+        message,
+        location: None,
+        details: Vec::new(),
+        hint: None,
+        key: FailureKey::from_caller(),
+    }];
     Report { events, ..Report::default() }
 }

@@ -4,6 +4,7 @@
 //! is first recorded, and gets a note about how much is missing. Truncating it again with the same
 //! limits changes nothing.
 
+use crate::hint::Hint;
 use crate::{Failure, Record};
 
 /// Maximum number of characters in one string, including the truncation note.
@@ -71,6 +72,10 @@ impl Failure {
     /// Returns this failure with all of its strings truncated to a length that fits into a record.
     #[must_use]
     pub fn bounded(self) -> Self {
+        let cut_hint = |mut hint: Box<Hint>| {
+            hint.advice = cut(&hint.advice);
+            hint
+        };
         Self {
             kind: self.kind,
             message: cut(&self.message),
@@ -78,6 +83,9 @@ impl Failure {
             step: self.step.as_deref().map(cut),
             location: self.location.as_deref().map(cut),
             details: cut_lines(&self.details, DETAILS_LIMITS),
+            hint: self.hint.map(cut_hint),
+            detail_hint: self.detail_hint.map(cut_hint),
+            key: self.key,
         }
     }
 }

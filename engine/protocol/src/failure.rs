@@ -1,12 +1,13 @@
 //! Defines the types that describe why a run did not pass.
 
 use std::fmt;
+use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 
 use crate::hint::{Explanation, Hint};
-use crate::limits;
 use crate::trace::VerdictKind;
+use crate::{FailureKey, limits};
 
 /// The category of a failure. It shows which check detected the failure, and whether the submission
 /// is at fault.
@@ -163,7 +164,11 @@ impl FailureKind {
 }
 
 /// The reason why a run did not pass.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+///
+/// Reports group the failures that the same line of code has created, whatever their messages are.
+/// If a helper function creates the failures of several different checks, mark the helper with
+/// `#[track_caller]`. Each call of the helper then gets its own group.
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// The category of the failure, which determines whether it counts against the submission.
     pub kind: FailureKind,
@@ -185,30 +190,61 @@ pub struct Failure {
     /// notes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub details: Vec<String>,
+    /// The code that probably causes the failure. Reports print the hint after "look at".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hint: Option<Box<Hint>>,
+    /// The hint with which the first of the `details` ends, if that line is a diagnosis. The
+    /// failure of a course's test in Go can have such a diagnosis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detail_hint: Option<Box<Hint>>,
+    /// Identifies the check that created the failure. Reports group failures by this key, but `==`
+    /// ignores it.
+    #[serde(default, skip_serializing_if = "FailureKey::is_missing")]
+    pub key: FailureKey,
+}
+
+// The key is ignored, so that a test can compare a failure with a failure that it has created.
+impl PartialEq for Failure {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { kind, message, property, step, location, details, hint, detail_hint, key: _ } =
+            self;
+        (kind, message, property, step)
+            == (&other.kind, &other.message, &other.property, &other.step)
+            && (location, details) == (&other.location, &other.details)
+            && (hint, detail_hint) == (&other.hint, &other.detail_hint)
+    }
 }
 
 impl Failure {
     /// Creates a failure of the given `kind`. `message` should be one line that gives the expected
-    /// and the actual result.
-    pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
+    /// and the actual result. It can be a `String` or a `&str`. If it ends with a sentence that
+    /// begins with `Look at`, that sentence becomes the [`hint`](Self::hint).
+    #[track_caller]
+    pub fn new(kind: FailureKind, message: impl Into<Explanation>) -> Self {
+        let Explanation { facts, hint } = message.into();
         Self {
             kind,
-            message: message.into(),
+            message: facts,
             property: None,
             step: None,
             location: None,
             details: Vec::new(),
+            hint: hint.map(Box::new),
+            detail_hint: None,
+            key: FailureKey::from_caller(),
         }
     }
 
     /// Creates a failure of the kind [`FailureKind::Check`]. `message` should be one line that
     /// gives the expected and the actual result.
-    pub fn check(message: impl Into<String>) -> Self {
+    #[track_caller]
+    pub fn check(message: impl Into<Explanation>) -> Self {
         Self::new(FailureKind::Check, message)
     }
 
     /// Creates a failure for a mistake in the suite's own code, which makes the run undetermined.
     /// `reason` describes the mistake. `location` is its source location, if known.
+    #[track_caller]
     pub fn of_suite(reason: &str, location: Option<String>) -> Self {
         let message = format!(
             "the course's test suite has a bug, so this failure is not the submission's fault: \
@@ -223,18 +259,23 @@ impl Failure {
         self.property.as_deref()
     }
 
-    /// Returns the hint in the failure's message, if there is any.
-    #[doc(hidden)]
-    pub fn hint(&self) -> Option<Hint> {
-        Explanation::parse(&self.message).hint
-    }
-
     /// Returns the failure with `hint` in place of any earlier hint.
     #[doc(hidden)]
     #[must_use]
     pub fn with_hint(self, hint: impl Into<Hint>) -> Self {
-        let message = Explanation::new(Explanation::parse(&self.message).facts, hint).into();
-        Self { message, ..self }
+        Self { hint: Some(Box::new(hint.into())), ..self }
+    }
+
+    /// Returns the failure with a key that also depends on `case`. Use this method if one check
+    /// detects several different mistakes, so that reports show each mistake as its own failure.
+    #[must_use]
+    pub fn distinguished_by(self, case: impl Hash) -> Self {
+        Self { key: self.key.with(case), ..self }
+    }
+
+    /// Returns the message, followed by the hint as a sentence that begins with `Look at`.
+    pub fn full_message(&self) -> String {
+        Explanation { facts: self.message.clone(), hint: self.hint.as_deref().cloned() }.to_string()
     }
 
     /// Returns the failure's kind and violated property as text, such as
@@ -243,22 +284,22 @@ impl Failure {
         self.kind.title(self.property.as_deref())
     }
 
-    /// Returns the message, prefixed with the [title](Self::title) unless the title would be
-    /// redundant.
+    /// Returns the [full message](Self::full_message), prefixed with the [title](Self::title)
+    /// unless the title would be redundant.
     pub fn headline(&self) -> String {
-        let (title, message) = (self.title(), &self.message);
+        let (title, message) = (self.title(), self.full_message());
         let is_title_redundant = match self.kind {
             FailureKind::Check | FailureKind::Crash => self.property.is_none(),
             FailureKind::Panic => message.contains(" panicked"),
             _ => message.starts_with(&title),
         };
-        if is_title_redundant { message.clone() } else { format!("{title}: {message}") }
+        if is_title_redundant { message } else { format!("{title}: {message}") }
     }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.title(), self.message)?;
+        write!(f, "{}: {}", self.title(), self.full_message())?;
         if let Some(step) = &self.step {
             write!(f, " (at step: {step})")?;
         }

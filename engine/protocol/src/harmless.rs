@@ -17,6 +17,7 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::hint::Hint;
 use crate::{Failure, Record};
 
 /// Sanitizes `text` into a single line. Line breaks are escaped.
@@ -176,6 +177,10 @@ impl Failure {
         let first = message.next().map_or_default(sanitize_and_trim);
         let details =
             message.chain(self.details.iter().flat_map(|line| line.lines())).map(sanitize_and_trim);
+        let sanitize_hint = |mut hint: Box<Hint>| {
+            sanitize_in_place(&mut hint.advice);
+            hint
+        };
         Self {
             kind: self.kind,
             message: first,
@@ -183,6 +188,9 @@ impl Failure {
             step: self.step.as_deref().map(line),
             location: self.location.as_deref().map(line),
             details: details.filter(|line| !line.is_empty()).collect(),
+            hint: self.hint.map(sanitize_hint),
+            detail_hint: self.detail_hint.map(sanitize_hint),
+            key: self.key,
         }
     }
 }

@@ -1,21 +1,22 @@
 //! Defines hints, which tell a student which part of the solution probably causes a failure.
 //!
-//! A check creates an [`Explanation`], which consists of observed facts and a [`Hint`]. Released
-//! types such as [`Failure`](crate::Failure) and stored reports have only a text message. This
-//! module is the only code that writes a hint into such a message, or reads a hint from it:
+//! A check creates an [`Explanation`], which consists of observed facts and a [`Hint`]. A
+//! [`Failure`](crate::Failure) carries the two in separate fields. Where one line must show both,
+//! the line has this form:
 //!
 //! ```text
 //! FACTS. Look at PART, at PART, and at PART. ADVICE
 //! ```
 
 mod part;
+mod text;
 
 use std::borrow::Borrow;
 use std::fmt;
 
 pub use part::Part;
-
-use crate::clue::LOOK_AT;
+use serde::{Deserialize, Serialize};
+use text::LOOK_AT;
 
 const PART_SEPARATOR: &str = ", at ";
 const LAST_PART_SEPARATOR: &str = ", and at ";
@@ -25,10 +26,32 @@ const ADVICE_SEPARATOR: &str = ". ";
 ///
 /// A hint must name every part that fits the evidence, with the most likely part first. The tests
 /// compare the hints for each faulty solution of the corpus with the `parts` in its `bug.toml`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredHint", into = "StoredHint")]
 pub struct Hint {
     parts: Vec<Part>,
+    pub(crate) advice: String,
+}
+
+/// The serialized form of a [`Hint`].
+#[derive(Serialize, Deserialize)]
+struct StoredHint {
+    /// The formatted hint. Only other programs that read a report use this field.
+    text: String,
+    parts: Vec<Part>,
     advice: String,
+}
+
+impl From<Hint> for StoredHint {
+    fn from(hint: Hint) -> Self {
+        Self { text: hint.to_string(), parts: hint.parts, advice: hint.advice }
+    }
+}
+
+impl From<StoredHint> for Hint {
+    fn from(stored: StoredHint) -> Self {
+        Self::at(stored.parts).advise(stored.advice)
+    }
 }
 
 impl Hint {
@@ -39,6 +62,11 @@ impl Hint {
     /// Creates a hint that names the first three different `parts`.
     pub fn at(parts: impl IntoIterator<Item = impl Borrow<Part>>) -> Self {
         Self { parts: Vec::new(), advice: String::new() }.or_at(parts)
+    }
+
+    /// Creates a hint that names no [`Part`]. `words` complete the sentence "Look at …".
+    pub fn from_words(words: impl Into<String>) -> Self {
+        Self { parts: Vec::new(), advice: words.into() }
     }
 
     /// Adds less likely `parts` at the end, as long as the hint has room for them.
@@ -81,17 +109,6 @@ impl Hint {
     pub fn parts(&self) -> &[Part] {
         &self.parts
     }
-
-    /// Reads the `text` that follows "Look at". Unknown wording is kept as advice without parts.
-    pub(crate) fn parse(text: &str) -> Self {
-        let (list, advice) = text.split_once(ADVICE_SEPARATOR).unwrap_or((text, ""));
-        let descriptions =
-            list.split(LAST_PART_SEPARATOR).flat_map(|items| items.split(PART_SEPARATOR));
-        let parts: Option<Vec<Part>> = descriptions.map(Part::from_description).collect();
-        let hint = parts.map(|parts| Self { parts, advice: advice.to_owned() });
-        hint.filter(|hint| hint.to_string() == text)
-            .unwrap_or_else(|| Self { parts: Vec::new(), advice: text.to_owned() })
-    }
 }
 
 impl From<Part> for Hint {
@@ -119,8 +136,7 @@ impl fmt::Display for Hint {
 }
 
 /// Facts that were observed in a run, with an optional hint about their cause.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
     /// What was observed, without the final full stop.
     pub facts: String,
@@ -139,14 +155,6 @@ impl Explanation {
         Self { facts: facts.into(), hint: None }
     }
 
-    /// Reads the explanation from the `message` of a released type or of a stored report.
-    pub fn parse(message: &str) -> Self {
-        match message.rsplit_once(LOOK_AT) {
-            Some((facts, hint)) => Self::new(facts, Hint::parse(hint)),
-            None => Self::without_hint(message),
-        }
-    }
-
     /// Returns the explanation with `prefix` in front of its facts.
     #[must_use]
     pub fn prefixed(self, prefix: impl fmt::Display) -> Self {
@@ -161,44 +169,22 @@ impl fmt::Display for Explanation {
     }
 }
 
-impl From<Explanation> for String {
-    fn from(explanation: Explanation) -> Self {
-        explanation.to_string()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use proptest::prelude::*;
-    use proptest::sample::select;
+    use serde_json::json;
 
     use super::*;
 
-    proptest! {
-        #[test]
-        fn explanation_is_unchanged_after_formatting_and_parsing(
-            parts in prop::collection::vec(select(Part::ALL), 1..5),
-            advice in prop::option::of("[A-Z][a-z,. ]{0,30}"),
-        ) {
-            let hint = Hint::at(parts).advise(advice.unwrap_or_default());
-            let explanation = Explanation::new("server 1 voted twice", hint);
-            prop_assert_eq!(Explanation::parse(&explanation.to_string()), explanation);
-        }
-
-        #[test]
-        fn parsing_keeps_the_text_of_any_message(
-            message in "(a|\\. |, at |, and at |\\. Look at |the election timer){0,8}",
-        ) {
-            prop_assert_eq!(Explanation::parse(&message).to_string(), message);
-        }
-    }
-
     #[test]
-    fn hint_in_the_words_of_a_course_names_no_part() {
-        let Explanation { facts, hint } =
-            Explanation::parse("a message was lost. Look at how you retry RPCs");
-        let hint = hint.expect("a hint");
-        assert_eq!(facts, "a message was lost");
-        assert_eq!((hint.parts(), &*hint.to_string()), (&[][..], "how you retry RPCs"));
+    fn hint_is_stored_with_its_text_and_read_back_from_its_values() {
+        let hint = Hint::at([Part::Voting, Part::Locking]).advise("Vote once");
+        let mut stored = serde_json::to_value(&hint).unwrap();
+        let text = "the RequestVote handler, and at the use of locks. Vote once";
+        assert_eq!(
+            stored,
+            json!({"text": text, "parts": ["voting", "locking"], "advice": "Vote once"})
+        );
+        stored["text"] = "other words".into();
+        assert_eq!(serde_json::from_value::<Hint>(stored).unwrap(), hint);
     }
 }

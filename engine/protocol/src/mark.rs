@@ -7,8 +7,10 @@
 //! real clock have no trace hash.
 
 use std::fmt;
+use std::hash::Hasher;
 use std::str::FromStr;
 
+use crate::failure_key::Fnv;
 use crate::{Clock, Failure, FailureKind};
 
 /// Number of runs to suggest on the simulated clock if the failure rate is unknown.
@@ -29,6 +31,9 @@ const MIN_RUNS_FOR_ALWAYS_FAILS: u64 = 5;
 pub struct Mark {
     trace: Option<u16>,
     failure: Option<u8>,
+    /// The failure hash that releases before 2.0 computed from the message. Their replay commands
+    /// contain that hash, and a hash cannot be converted. This field is never printed.
+    legacy_failure: Option<u8>,
     /// The number of runs that failed in the same way, and the total number of runs of the test.
     rate: Option<(u64, u64)>,
 }
@@ -40,6 +45,7 @@ impl Mark {
         Self {
             trace: trace.map(|hash| hash as u16),
             failure: failure.map(failure_hash),
+            legacy_failure: failure.map(legacy_failure_hash),
             rate: None,
         }
     }
@@ -55,13 +61,19 @@ impl Mark {
     #[doc(hidden)]
     #[must_use]
     pub fn with_failure(self, failure: &Failure) -> Self {
-        Self { failure: Some(failure_hash(failure)), ..self }
+        Self { trace: self.trace, rate: self.rate, ..Self::of(None, Some(failure)) }
     }
 
     /// Returns whether the mark's failure hash is the hash of `failure`.
     #[doc(hidden)]
     pub fn identifies(self, failure: &Failure) -> bool {
-        self.failure == Some(failure_hash(failure))
+        self.is_same_failure(Self::of(None, Some(failure)))
+    }
+
+    /// Returns whether this mark, which any release may have written, has the same failure as the
+    /// mark of a new `run`.
+    fn is_same_failure(self, run: Self) -> bool {
+        self.failure == run.failure || self.legacy_failure.or(self.failure) == run.legacy_failure
     }
 
     /// Returns whether the mark contains neither a trace hash nor a failure hash.
@@ -79,6 +91,7 @@ impl Mark {
     /// explanation for the user. Returns `None` if there is nothing to report.
     pub fn compare(self, replay: Self, clock: Clock) -> Option<Comparison> {
         let is_same_run = self.is_same_run(replay);
+        let is_same_failure = self.is_same_failure(replay);
         let verdict = |text: &str| Some(Comparison { text: text.to_owned(), runs: None });
         match (self.failure, replay.failure, is_same_run) {
             (None, None, Some(true)) => verdict("This replay is identical to the original run."),
@@ -87,16 +100,16 @@ impl Mark {
             ),
             (None, Some(_), _) => None,
             (_, None, _) => Some(self.explain_pass(is_same_run, clock)),
-            // The failure hash also changes when a release rewords the message, so do not conclude
+            // The failure hash also changes when a check moves to another line, so do not conclude
             // that the failure is a different one.
-            (Some(old_hash), Some(new_hash), Some(true)) if old_hash != new_hash => verdict(
+            (_, _, Some(true)) if !is_same_failure => verdict(
                 "This replay has the same events as the original failed run (the trace hashes are \
-                 equal), but the failure message has changed.",
+                 equal), but the test or its failure has changed.",
             ),
             (_, _, Some(true)) => verdict(
                 "This replay is identical to the original failed run (the trace hashes are equal).",
             ),
-            (Some(old_hash), Some(new_hash), _) if old_hash != new_hash => verdict(
+            _ if !is_same_failure => verdict(
                 "This replay fails in a different way than the original run. The bug that caused \
                  the original failure may still exist.",
             ),
@@ -180,21 +193,34 @@ fn round_up_runs(runs: u64) -> u64 {
     steps.into_iter().find(|step| *step >= runs).unwrap_or(runs)
 }
 
-/// Returns a one-byte hash of a failure. Digits and the source location are ignored, because
-/// editing the code changes them.
+/// Returns a one-byte hash of a failure. The source location is ignored, because editing the
+/// submission changes it.
+fn failure_hash(failure: &Failure) -> u8 {
+    hash_with(failure, &failure.key.0.to_le_bytes())
+}
+
+/// Returns the hash of `failure` that releases before 2.0 put into a mark.
+fn legacy_failure_hash(failure: &Failure) -> u8 {
+    hash_with(failure, &letters(&failure.full_message()))
+}
+
+/// Hashes the kind and the property of `failure`, and the bytes that identify its `check`.
 ///
 /// As in reports, a violation is identified by its property and a liveness failure by its kind, so
-/// their messages are ignored.
-fn failure_hash(failure: &Failure) -> u8 {
-    let uses_message = failure.property.is_none() && failure.kind != FailureKind::Liveness;
-    let message = if uses_message { &failure.message } else { "" };
-    let kind = serde_json::to_string(&failure.kind).unwrap_or_default();
-    let hash_input = [&kind, failure.property.as_deref().unwrap_or_default(), message].concat();
-    // Use FNV-1a instead of the standard hasher, whose output may change between Rust releases.
-    let letters = hash_input.bytes().filter(u8::is_ascii_alphabetic);
-    let hash = letters
-        .fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
-    (hash >> 24) as u8
+/// `check` is ignored for them.
+fn hash_with(failure: &Failure, check: &[u8]) -> u8 {
+    let mut hasher = Fnv::default();
+    hasher.write(&letters(&serde_json::to_string(&failure.kind).unwrap_or_default()));
+    match failure.violated() {
+        Some(property) => hasher.write(&letters(property)),
+        None if failure.kind == FailureKind::Liveness => {}
+        None => hasher.write(check),
+    }
+    (hasher.0 >> 24) as u8
+}
+
+fn letters(text: &str) -> Vec<u8> {
+    text.bytes().filter(u8::is_ascii_alphabetic).collect()
 }
 
 impl fmt::Display for Mark {
@@ -219,7 +245,7 @@ impl FromStr for Mark {
                 6 => (Some((number >> 8) as u16), Some(number as u8)),
                 _ => return None,
             };
-            let mark = Self { trace, failure, rate: None };
+            let mark = Self { trace, failure, ..Self::default() };
             let Some(rate) = rate else { return Some(mark) };
             let (failed, runs) = rate.split_once('/')?;
             Some(mark.seen_in(failed.parse().ok()?, runs.parse().ok()?))
@@ -251,19 +277,27 @@ mod tests {
         }
     }
 
-    #[test]
-    fn failure_fingerprint_ignores_numbers_in_the_message() {
-        let mark_for =
-            |message: &str| Mark::of(Some("0123456789abcdef"), Some(&Failure::check(message)));
-        assert_eq!(mark_for("server 1 at raft.py:88"), mark_for("server 2 at raft.py:101"));
-        assert_ne!(mark_for("no leader"), mark_for("two leaders"));
-        // This value must never change, because replay commands that were already printed contain
-        // such marks.
-        assert_eq!(mark_for("no leader").to_string(), "cdef2f");
+    fn failure(key: u32, message: &str) -> Failure {
+        Failure { key: crate::FailureKey(key), ..Failure::check(message) }
     }
 
     #[test]
-    fn replay_with_the_same_trace_matches_despite_a_different_message() {
+    fn failure_fingerprint_depends_on_the_check_and_not_on_the_message() {
+        let printed = mark(&Mark::of(None, Some(&failure(1, "no leader"))).to_string());
+        assert!(printed.identifies(&failure(1, "nobody leads")));
+        assert!(!printed.identifies(&failure(2, "no leader")));
+    }
+
+    #[test]
+    fn fingerprint_that_an_earlier_release_printed_still_identifies_its_failure() {
+        let replay = |message| Mark::of(Some("0123456789abcdef"), Some(&failure(1, message)));
+        let text = |message| mark("cdef2f").compare(replay(message), Clock::Sim).unwrap().text;
+        assert!(text("no leader").contains("is identical to the original failed run"));
+        assert!(text("two leaders").contains("has changed"));
+    }
+
+    #[test]
+    fn replay_with_the_same_trace_matches_despite_a_different_failure_hash() {
         let text = |replay: &str| mark("3fa91c").compare(mark(replay), Clock::Sim).unwrap().text;
         assert!(text("3fa977").contains("the same events as the original failed run"));
         assert!(text("000077").contains("fails in a different way"));

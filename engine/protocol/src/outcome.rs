@@ -77,6 +77,7 @@ impl RunOutcome {
     }
 }
 
+#[track_caller]
 fn no_record(message: &str) -> Failure {
     Failure::new(FailureKind::NoRecord, message)
 }

@@ -51,7 +51,7 @@ fn undetermined_failure(failure: &Failure, lost: Duration, wall: Duration) -> Fa
             lost.as_secs_f64(),
             wall.as_secs_f64()
         ),
-        format!("that delay may have caused this failure: {}", failure.message),
+        format!("that delay may have caused this failure: {}", failure.full_message()),
     ];
     Failure {
         step: failure.step.clone(),
@@ -87,7 +87,8 @@ pub(crate) fn adjust_for_suspension(ending: Ending) -> Ending {
         Ending::Failed(failure) if !matches!(failure.kind, DataRace | NotImplemented | Safety) => {
             let message = "the run was suspended for a while, but the real clock kept running. \
                            This may have caused the failure. Run the test again";
-            let details = vec![format!("the suspended run failed with: {}", failure.message)];
+            let details =
+                vec![format!("the suspended run failed with: {}", failure.full_message())];
             Ending::Failed(Failure { details, ..Failure::new(FailureKind::Internal, message) })
         }
         _ => ending,

@@ -60,6 +60,7 @@ func (left remains) explainLocks(why *failure) *failure {
 	}
 	told.Details = append(told.Details, why.Details...)
 	if why.Kind == "time-limit" {
+		told.Key = keyBlockedOnMutex
 		told.Message = "goroutines were blocked on a mutex for most of the run"
 		told.Details = append(told.Details, "then: "+why.Message)
 		if held != "" {

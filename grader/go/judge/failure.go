@@ -101,7 +101,10 @@ func (left remains) ending(limits limits) *failure {
 	if place, found := left.trace.busyLoop(); found && isStuck {
 		const why = "a goroutine runs a busy loop that never sleeps or blocks, and the test " +
 			"makes no progress"
-		return &failure{Kind: "endless-loop", Message: why, Location: place, Details: waits(all)}
+		return &failure{
+			Kind: "endless-loop", Key: keyBusyLoop, Message: why, Location: place,
+			Details: waits(all),
+		}
 	}
 	if why := left.cannotJudge(all); why != "" {
 		all = slices.DeleteFunc(all, func(one goroutine) bool { return one.durable })
@@ -112,7 +115,7 @@ func (left remains) ending(limits limits) *failure {
 	case ended.Secret == "" && isUndefined(left.printed.unknown):
 		message := "the tests do not accept the flag `" + left.printed.unknown +
 			"`. Correct or remove this flag in `flags` under `[go]` in grader.toml"
-		return &failure{Kind: "internal", Message: message}
+		return &failure{Kind: "internal", Key: keyUnknownFlag, Message: message}
 	case left.printed.race != nil && !left.state.Success():
 		return left.raced()
 	case left.state.ExitCode() == crashStatus && len(left.printed.crash) > 0:
@@ -122,7 +125,7 @@ func (left remains) ending(limits limits) *failure {
 	case ended.Failed:
 		return left.complained()
 	case ended.Skipped:
-		return &failure{Kind: "not-implemented", Message: "the test was skipped"}
+		return &failure{Kind: "not-implemented", Key: keySkipped, Message: "the test was skipped"}
 	case ended.Seconds > left.order.Seconds:
 		return left.late()
 	case !left.state.Success():
@@ -218,7 +221,7 @@ func (left remains) late() *failure {
 	}
 	message := fmt.Sprintf("the test did not finish within %v s on the %s clock",
 		left.order.Seconds, clock)
-	return &failure{Kind: "time-limit", Message: message}
+	return &failure{Kind: "time-limit", Key: keyLate, Message: message}
 }
 
 // exited is the failure of a test whose process ended without a word of the runtime's.
@@ -353,12 +356,12 @@ func placeOfTest(all []goroutine) string {
 func (l limits) exceeded(took figures) *failure {
 	if l.RPCs != nil && took.RPCs > *l.RPCs {
 		message := fmt.Sprintf("the run sent %d RPCs, but the limit is %d", took.RPCs, *l.RPCs)
-		return &failure{Kind: "rpc-limit", Message: message}
+		return &failure{Kind: "rpc-limit", Key: keyExceededLimit, Message: message}
 	}
 	if l.Bytes != nil && took.Bytes > *l.Bytes {
 		message := fmt.Sprintf("the run sent and received %d bytes, but the limit is %d",
 			took.Bytes, *l.Bytes)
-		return &failure{Kind: "byte-limit", Message: message}
+		return &failure{Kind: "byte-limit", Key: keyExceededLimit, Message: message}
 	}
 	return nil
 }

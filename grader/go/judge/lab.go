@@ -72,7 +72,8 @@ func (l lab) excuse(failed *failure) *failure {
 	}
 	details := append([]string{"the test failed with: " + failed.Message}, failed.Details...)
 	return &failure{
-		Kind: "undetermined", Message: l.Obstacle, Location: failed.Location, Details: details,
+		Kind: "undetermined", Key: keyObstacle, Message: l.Obstacle, Location: failed.Location,
+		Details: details,
 	}
 }
 

@@ -88,4 +88,21 @@ type failure struct {
 	Step     string   `json:"step,omitempty"`
 	Location string   `json:"location,omitempty"`
 	Details  []string `json:"details,omitempty"`
+	Key      key      `json:"key,omitempty"`
 }
+
+// A key tells which check of the judge has found a failure. Reports group failures by their key.
+// A failure that quotes the test or the Go runtime has no key, and is grouped by its text.
+type key uint32
+
+// Replay commands contain a hash of these numbers, so add new keys at the end.
+const (
+	keyBusyLoop key = iota + 1
+	keyUnknownFlag
+	keySkipped
+	keyLate
+	keyExceededLimit
+	keyBlockedOnMutex
+	keyUsedUpCPU
+	keyObstacle
+)

@@ -41,6 +41,7 @@ func (asked *request) stallFailure(run remains, about string) *failure {
 		if evidence, found := asked.findCheapPass(run, about); found {
 			return &failure{
 				Kind:     "time-limit",
+				Key:      keyUsedUpCPU,
 				Message:  "the test made no progress until the run had used up its CPU time",
 				Location: placeOfTest(all),
 				Details: append(waits(all), evidence,

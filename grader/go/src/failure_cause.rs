@@ -3,48 +3,46 @@
 
 use std::time::Duration;
 
-use protocol::{FailureKind, cut, harmless};
-use recording::{Stalls, Standstill};
+use protocol::FailureKind;
+use recording::{Diagnosis, Stalls, Standstill};
 use runner::{Ending, RunResult};
 
 /// The start of the detail line that `judge/failure.go` adds if a run goes on after a failure.
 const LATER_FAILURE: &str = "then: ";
 
 /// Adds the first of the given diagnoses that fits the failure of the run, if the run failed a
-/// check, a liveness requirement or the time limit.
+/// check, a liveness requirement or the time limit. Returns the diagnosis that was added.
 ///
-/// The lines go into the failure's details, because failures are grouped by their kind and message.
+/// The lines go into the failure's details, so that the message stays that of the course's test.
 pub(crate) fn add(
     result: &mut RunResult,
-    largest_log: Option<String>,
+    largest_log: Option<Diagnosis>,
     stalls: Stalls,
     standstill: Option<Standstill>,
-) {
+) -> Option<Diagnosis> {
     use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
-        return;
+        return None;
     };
-    let Ok(end) = Duration::try_from_secs_f64(record.virtual_s) else { return };
+    let end = Duration::try_from_secs_f64(record.virtual_s).ok()?;
     if !matches!(failure.kind, Check | Liveness | TimeLimit) {
-        return;
+        return None;
     }
     let is_long = |standstill: &Standstill| end >= standstill.since + Standstill::MIN_DURATION;
     let largest_log = largest_log.filter(|_| is_about_log_size(&failure.message));
     // The end of the run says nothing about a failure that the test reported earlier.
     let has_failed_earlier = failure.details.iter().any(|line| line.starts_with(LATER_FAILURE));
     if has_failed_earlier && largest_log.is_none() {
-        return;
+        return None;
     }
-    let lines = if let Some(line) = largest_log.or_else(|| stalls.diagnose(end)) {
-        vec![line]
-    } else if let Some(standstill) = standstill.filter(is_long) {
+    let diagnosis = largest_log.or_else(|| stalls.diagnose(end)).or_else(|| {
+        let standstill = standstill.filter(is_long)?;
         record.log_focus = Some(standstill.log_focus);
-        standstill.lines
-    } else {
-        return;
-    };
-    failure.details.splice(0..0, lines.iter().map(|line| cut(&harmless::line(line))));
+        Some(standstill.diagnosis)
+    })?;
+    diagnosis.add_to(failure);
     record.failure = Some(failure.clone());
+    Some(diagnosis)
 }
 
 /// Returns whether the `message` of a course's test says that a Raft log is too large. The size

@@ -124,13 +124,15 @@ impl Observer for RecordingObserver {
             if shortens_message {
                 wrong_value::shorten_message(result);
             }
-            let is_explained = wrong_value::add_explanation(result, &explanation, log_focus);
+            let mut diagnosis = explanation
+                .filter(|explanation| wrong_value::add_explanation(result, explanation, log_focus));
             // Skip the diagnosis if violations are ignored. In that mode only replays are recorded,
             // and a replay must fail with the same text as the original run.
-            if violations != Violations::Ignore && !is_explained {
-                failure_cause::add(result, largest_log, stalls, standstill);
+            if violations != Violations::Ignore && diagnosis.is_none() {
+                diagnosis = failure_cause::add(result, largest_log, stalls, standstill);
             }
-            violations.apply_findings(result, findings, &warnings);
+            let headline = diagnosis.map(|diagnosis| diagnosis.headline);
+            violations.apply_findings(result, findings, &warnings, headline);
             if let Some(scenario_report) = scenario_report {
                 add_scenario_report(result, scenario_report);
             }
@@ -142,7 +144,7 @@ impl Observer for RecordingObserver {
         let (violations, findings) =
             (self.violations, Findings::unobserved(reason.unwrap_or(REAL_CLOCK_REASON)));
         let amendment = Box::new(move |result: &mut RunResult| {
-            violations.apply_findings(result, findings, &[]);
+            violations.apply_findings(result, findings, &[], None);
         });
         (self.raft_detection != RaftDetection::Absent).then_some(amendment)
     }
@@ -176,7 +178,15 @@ impl Observer for RecordingObserver {
 }
 
 impl Violations {
-    fn apply_findings(self, result: &mut RunResult, findings: Findings, warnings: &[String]) {
+    /// Adds the checkers' `findings` and `warnings` to `result`. `diagnosis` explains the failure
+    /// of the course's test.
+    fn apply_findings(
+        self,
+        result: &mut RunResult,
+        findings: Findings,
+        warnings: &[String],
+        diagnosis: Option<Explanation>,
+    ) {
         let Findings { violation, watched } = findings;
         let kind = result.failure().map(|failure| failure.kind);
         let is_untested = matches!(kind, Some(FailureKind::Internal | FailureKind::NotImplemented));
@@ -204,7 +214,11 @@ impl Violations {
                 )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
-                record.warnings.push(format!("{}: {}", violation.title(), violation.message));
+                record.warnings.push(format!(
+                    "{}: {}",
+                    violation.title(),
+                    violation.full_message()
+                ));
                 record.history = violation.details;
                 return;
             }
@@ -226,7 +240,7 @@ impl Violations {
                 Failure {
                     kind,
                     step: test_failure.step.clone(),
-                    ..with_first_detail(violation, describe_later_failure(test_failure))
+                    ..with_first_detail(violation, describe_later_failure(test_failure, diagnosis))
                 }
             }
         };
@@ -287,16 +301,16 @@ fn add_scenario_report(result: &mut RunResult, played: Played) {
 ///
 /// The failure may be unrelated to the violation, so the line includes the callers of a panic or
 /// the goroutines of a deadlock.
-fn describe_later_failure(failure: &Failure) -> String {
-    let Failure { kind, message, location, details, .. } = failure;
+fn describe_later_failure(failure: &Failure, diagnosis: Option<Explanation>) -> String {
+    let (Failure { kind, location, details, .. }, message) = (failure, failure.full_message());
     let location_suffix = location.as_ref().map_or_default(|location| format!(" (at {location})"));
     let line = format!("later in the same run, {}: {message}{location_suffix}", failure.title());
     let (skip_count, separator) = match kind {
-        // The first detail line may explain a wrong value of a key/value store. Append that
-        // explanation, but not its hint.
+        // The diagnosis may explain a wrong value of a key/value store. Append that explanation,
+        // but not its hint.
         FailureKind::Check => {
-            return match details.first().map(|detail| Explanation::parse(detail)) {
-                Some(Explanation { facts, hint: Some(_), .. }) => format!("{line}; {facts}"),
+            return match diagnosis {
+                Some(Explanation { facts, hint: Some(_) }) => format!("{line}; {facts}"),
                 _ => line,
             };
         }
@@ -314,8 +328,7 @@ fn describe_later_failure(failure: &Failure) -> String {
 /// Returns `None` if `test_failure` is inconclusive, because then only the violation fails the run.
 fn with_earlier_violation(test_failure: &Failure, violation: &Failure) -> Option<Box<Failure>> {
     // Leave out the violation's hint, because it may have nothing to do with the test's failure.
-    let facts = Explanation::parse(&violation.message).facts;
-    let line = format!("earlier in the same run, {}: {facts}", violation.title());
+    let line = format!("earlier in the same run, {}: {}", violation.title(), violation.message);
     (!test_failure.kind.says_nothing())
         .then(|| Box::new(with_first_detail(test_failure.clone(), line).bounded()))
 }
@@ -323,5 +336,5 @@ fn with_earlier_violation(test_failure: &Failure, violation: &Failure) -> Option
 /// Returns `failure` with `line` inserted at the start of its details.
 fn with_first_detail(mut failure: Failure, line: String) -> Failure {
     failure.details.insert(0, line);
-    failure
+    Failure { detail_hint: None, ..failure }
 }

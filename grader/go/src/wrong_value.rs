@@ -1,6 +1,7 @@
 //! Adds the explanation of a key/value store's wrong answer to the failure of the course's test.
 
-use protocol::{FailureKind, LogFocus, cut, harmless};
+use protocol::{FailureKey, FailureKind, LogFocus};
+use recording::Diagnosis;
 use runner::{Ending, RunResult};
 
 /// Number of characters that are kept at the start of a long message from the tester.
@@ -16,19 +17,17 @@ const MIN_REMOVED_BYTES: usize = 100;
 /// The tester's long detail lines are shortened, so that they do not hide the explanation.
 pub(crate) fn add_explanation(
     result: &mut RunResult,
-    explanation: &[String],
+    explanation: &Diagnosis,
     log_focus: Option<LogFocus>,
 ) -> bool {
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return false;
     };
-    if !matches!(failure.kind, FailureKind::Check | FailureKind::TimeLimit)
-        || explanation.is_empty()
-    {
+    if !matches!(failure.kind, FailureKind::Check | FailureKind::TimeLimit) {
         return false;
     }
     failure.details.iter_mut().for_each(shorten);
-    failure.details.splice(0..0, explanation.iter().map(|line| cut(&harmless::line(line))));
+    explanation.add_to(failure);
     record.failure = Some(failure.clone());
     record.log_focus = log_focus;
     true
@@ -44,6 +43,8 @@ pub(crate) fn shorten_message(result: &mut RunResult) {
         && failure.kind == FailureKind::Check
     {
         shorten(&mut failure.message);
+        // The long values differ between runs, and must not put each run into its own group.
+        failure.key = FailureKey::from_text(&failure.full_message());
         record.failure = Some(failure.clone());
     }
 }

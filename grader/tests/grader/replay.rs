@@ -221,7 +221,7 @@ fn pasted_replay_command_reports_whether_the_original_failure_recurs() {
         ends("broken/flaky", &format!("0008{way}"), 100)
             .contains("same way as the original run, but the two runs are not identical")
     );
-    assert!(ends("broken/fails", mark, 100).contains("the failure message has changed"));
+    assert!(ends("broken/fails", mark, 100).contains("the test or its failure has changed"));
     assert!(ends("broken/fails", &format!("0008{way}"), 100).contains("in a different way"));
     snapbox::assert_data_eq!(
         ends("steady/first", &format!("0008{way}:1/37"), 0),
@@ -271,7 +271,7 @@ error: the report `newer.json` has the schema `lab-report/99`, but this grader c
         .assert()
         .code(96)
         .stderr_eq(str![[r#"
-error: the report (tampered.json) contains an invalid replay command: [..]grader[..] frobnicate --harness '[..]/fake-harness' --test broken/fails --seed 16340232935066927666 --sandbox off --was 000743:1/1
+error: the report (tampered.json) contains an invalid replay command: [..]grader[..] frobnicate --harness '[..]/fake-harness' --test broken/fails --seed 16340232935066927666 --sandbox off --was 0007e6:1/1
 
 "#]]);
 }

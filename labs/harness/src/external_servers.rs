@@ -94,13 +94,13 @@ pub(crate) fn adapt_result(
         // replaying them would only double the waiting time.
         Some(failure) if is_caused_by_timer(&failure) => {
             let consequence = (failure.kind != FailureKind::BusyWait)
-                .then(|| format!("the busy wait led to this failure: {}", failure.message));
+                .then(|| format!("the busy wait led to this failure: {}", failure.full_message()));
             let failure = Failure {
-                kind: FailureKind::BusyWait,
-                message: timer.describe(),
                 location: timer.place(&command.folder),
                 details: consequence.into_iter().chain(failure.details).collect(),
-                ..failure
+                property: failure.property,
+                step: failure.step,
+                ..Failure::new(FailureKind::BusyWait, timer.describe())
             };
             (Some(failure), notes)
         }

@@ -2,7 +2,8 @@
 
 use std::any::Any;
 
-use labrt::world::{End, RuntimeFailure, VerdictKind};
+use labrt::world::End;
+use protocol::node::Output;
 use protocol::{Failure, FailureKind};
 
 use crate::work::{WorkError, WorkResult};
@@ -20,7 +21,7 @@ pub(crate) fn failure_from_end(end: End<WorkResult>) -> Option<Failure> {
             ),
         )),
         End::Ended(payload) => Some(failure_from_payload(payload)),
-        End::Verdict(verdict) => Some(failure_from_verdict(verdict)),
+        End::Verdict(verdict) => Some(verdict.into_failure()),
     }
 }
 
@@ -48,20 +49,12 @@ fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
         })
 }
 
-fn failure_from_verdict(verdict: RuntimeFailure) -> Failure {
-    let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
-    runtime_failure(Some(kind), message, location, details)
-}
-
-/// Builds the failure for a problem that the runtime detected, either in this process or in a node
-/// (a server's process). A failure that a node reports about itself is accepted without
-/// verification.
-pub(crate) fn runtime_failure(
-    kind: Option<VerdictKind>,
-    message: String,
-    location: Option<String>,
-    details: Vec<String>,
-) -> Failure {
+/// Returns the failure that a node (a server's process) reports in `output`, or `None` if `output`
+/// is not a verdict. A failure that a node reports about itself is accepted without verification.
+pub(crate) fn failure_from_node(output: Output) -> Option<Failure> {
+    let Output::Verdict { kind, message, location, details, hint, key } = output else {
+        return None;
+    };
     let kind = kind.map_or(FailureKind::Crash, FailureKind::from);
-    Failure { location, details, ..Failure::new(kind, message) }
+    Some(Failure { message, location, details, hint, key, ..Failure::new(kind, "") })
 }

@@ -142,10 +142,11 @@ fn format_trace_hash(clock: Clock, hash: u64) -> String {
 /// judge's own threads would explain nothing, because they only wait for the nodes. If the
 /// explanation names a thread as the likely cause, the less specific hint in `stats.clue` is
 /// removed.
-fn explain_with_node_threads(failure: Failure, nodes: &Nodes, stats: &mut Stats) -> Failure {
+fn explain_with_node_threads(mut failure: Failure, nodes: &Nodes, stats: &mut Stats) -> Failure {
     let threads = nodes.threads();
     if has_culprit(&threads, stats.time) {
         stats.clue = None;
+        failure = Failure { hint: None, ..failure }.distinguished_by(true);
     }
     let (message, details) = explained(failure.message, &threads, stats.time);
     Failure { message, details, ..failure }
@@ -177,9 +178,9 @@ fn finish_record(
         Some(mut failure) => {
             failure.step = failure.step.or(tally.step);
             failure.details.splice(..0, tally.account);
-            let existing_details = failure.details.clone();
+            let (existing_details, message) = (failure.details.clone(), failure.full_message());
             let is_new =
-                |note: &String| !existing_details.contains(note) && !failure.message.contains(note);
+                |note: &String| !existing_details.contains(note) && !message.contains(note);
             failure.details.extend(notes.into_iter().filter(is_new));
             with_failure(Record { warnings, ..record }, failure)
         }

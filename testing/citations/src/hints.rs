@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use protocol::Failure;
-use protocol::hint::{Explanation, Part};
+use protocol::hint::Part;
 use serde::Deserialize;
 
 /// Returns the faulty parts of `bug` in `lab`, or `None` if the corpus has no such entry.
@@ -33,7 +33,7 @@ pub struct HintScore {
 impl HintScore {
     /// Compares the hint of `failure` with the `faulty` parts. `name` identifies the run.
     pub fn check(&mut self, name: &str, faulty: &[Part], failure: &Failure) {
-        let Explanation { hint, .. } = reports::hint::explain(failure.violated(), &failure.message);
+        let hint = reports::hint::for_failure(failure);
         let description = format!("{name}, {faulty:?}: {}", failure.headline());
         match hint.as_ref().map(protocol::hint::Hint::parts) {
             None => self.missing.push(description),

@@ -39,7 +39,7 @@ pub struct Verification {
 impl Verification {
     /// Compares `failure` with the `trace` of its run. `name` identifies the run in `problems`.
     pub fn check(&mut self, name: &str, failure: &Failure, trace: &Trace) {
-        let has_hint = reports::hint::explain(failure.violated(), &failure.message).hint.is_some();
+        let has_hint = reports::hint::for_failure(failure).is_some();
         if failure.kind == FailureKind::Safety && !has_hint {
             self.problems.push(format!("{name}: no hint for `{}`", failure.message));
         }
@@ -47,7 +47,7 @@ impl Verification {
             self.problems.push(format!("{name}: the trace is too long to check"));
             return;
         }
-        self.check_text(name, &failure.message, Evidence::until(trace, u64::MAX));
+        self.check_text(name, &failure.full_message(), Evidence::until(trace, u64::MAX));
         for line in failure.details.iter().filter_map(|line| EVENT_LINE.captures(line)) {
             let micros: u64 = [&line[1], &line[2]].concat().parse().expect("digits");
             // The report rounds the time to microseconds. A crash during a save enters the trace
@@ -62,12 +62,7 @@ impl Verification {
 
     /// Like [`check`](Self::check), for a failure in a JSON report.
     pub fn check_group(&mut self, name: &str, group: &FailureGroup, trace: &Trace) {
-        let failure = Failure {
-            property: group.property.clone(),
-            details: group.details.clone(),
-            ..Failure::new(group.kind, &group.message)
-        };
-        self.check(name, &failure, trace);
+        self.check(name, &group.as_failure(), trace);
     }
 
     /// Checks all citations in `text`, and returns their number.

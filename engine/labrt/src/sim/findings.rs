@@ -3,7 +3,7 @@
 use std::panic::Location;
 use std::time::Duration;
 
-use protocol::hint::{Explanation, Part};
+use protocol::hint::Part;
 
 use super::SimCore;
 use super::busy::MAX_BUSY_STEPS;
@@ -27,14 +27,18 @@ impl SimCore {
     }
 
     /// Creates a failure whose details describe what all threads are waiting for, grouped by cause.
+    #[track_caller]
     fn failure_with_waits(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
         let now = Duration::from_nanos(self.now);
         let threads = [self.threads(None)];
-        if has_culprit(&threads, now) {
+        let has_culprit = has_culprit(&threads, now);
+        if has_culprit {
             self.clues.dismiss();
         }
         let (message, details) = explained(message, &threads, now);
-        RuntimeFailure::new(kind, message).with_details(details)
+        let mut failure = RuntimeFailure::new(kind, message).with_details(details);
+        failure.key = failure.key.with(has_culprit);
+        failure
     }
 
     /// Returns the state of each thread, in order of creation. If `group` is given, only its
@@ -91,9 +95,6 @@ impl SimCore {
     pub(super) fn detect_deadlock(&self) -> Option<RuntimeFailure> {
         let current = self.running_task();
         let task = self.tasks.get(current.slot);
-        let deadlock = |message: String| {
-            RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(task.location)
-        };
         if let Status::Blocked(WaitFor::Lock(lock)) = task.status {
             let lock = self.locks.get(lock);
             let holds = lock.holds();
@@ -105,7 +106,8 @@ impl SimCore {
                     own_hold.taken_at
                 );
                 let hint = lock.is_shared().then(|| WRITER_WAITS_HINT.to_owned());
-                let verdict = deadlock(message).with_details(hint.into_iter().collect());
+                let verdict =
+                    deadlock_failure(task, message).with_details(hint.into_iter().collect());
                 // Show the backtrace. If a helper function takes the lock both times, the two
                 // source locations are the same, and only the callers reveal the mistake.
                 return Some(verdict.with_backtrace(&Frames::capture()));
@@ -130,20 +132,20 @@ impl SimCore {
         // deadlock can also occur because a reader of an `RwLock` is queued behind a waiting
         // writer.
         let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
-        let message = if let [name] = &names[..] {
-            format!("{name} called `join` on itself, so the thread waits forever")
+        let failure = if let [name] = &names[..] {
+            let message = format!("{name} called `join` on itself, so the thread waits forever");
+            deadlock_failure(task, message)
         } else {
-            let mut explanation = Explanation::without_hint(format!(
-                "{} wait for each other, so none of these threads can continue",
-                names.join(" and ")
-            ));
-            explanation.hint = cycle_tasks
-                .iter()
-                .all(holds_and_waits)
-                .then(|| Part::Locking.advise("All threads must take the locks in the same order"));
-            explanation.into()
+            let names = names.join(" and ");
+            let message =
+                format!("{names} wait for each other, so none of these threads can continue");
+            let mut failure = deadlock_failure(task, message);
+            failure.hint = cycle_tasks.iter().all(holds_and_waits).then(|| {
+                Box::new(Part::Locking.advise("All threads must take the locks in the same order"))
+            });
+            failure
         };
-        Some(deadlock(message).with_details(details).with_hidden_backtrace(&Frames::capture()))
+        Some(failure.with_details(details).with_hidden_backtrace(&Frames::capture()))
     }
 
     /// Called when the running thread exits. Ends the simulation with a failure if the thread still
@@ -219,6 +221,11 @@ fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailur
         blocked_task.label(),
         hold.taken_at
     );
+    deadlock_failure(blocked_task, message)
+}
+
+#[track_caller]
+fn deadlock_failure(blocked_task: &Task, message: String) -> RuntimeFailure {
     RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(blocked_task.location)
 }
 

@@ -1,13 +1,15 @@
 //! Lists the parts of a solution that a hint can name.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::Hint;
 
 macro_rules! parts {
     ($($name:ident = $description:literal,)*) => {
-        /// A part of a student's solution. A `bug.toml` writes the name of a part in kebab case.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+        /// A part of a student's solution. Reports and `bug.toml` files store the name of a part in
+        /// kebab case, so the names must not change.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         #[non_exhaustive]
         pub enum Part {
@@ -15,8 +17,6 @@ macro_rules! parts {
         }
 
         impl Part {
-            pub(super) const ALL: &[Self] = &[$(Self::$name),*];
-
             /// Returns the words that name this part after "Look at".
             pub const fn description(self) -> &'static str {
                 match self {
@@ -85,9 +85,5 @@ impl Part {
     /// Returns a hint that names this part, and adds `advice`.
     pub fn advise(self, advice: impl AsRef<str>) -> Hint {
         Hint::from(self).advise(advice)
-    }
-
-    pub(super) fn from_description(text: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|part| part.description() == text)
     }
 }

@@ -76,7 +76,8 @@ impl RunLimit {
              `[limits]` in `grader.toml`",
             self.name
         );
-        Some(Failure { details: vec![advice], ..Failure::new(kind, message(used, limit)) })
+        let failure = Failure::new(kind, message(used, limit)).distinguished_by(self.name);
+        Some(Failure { details: vec![advice], ..failure })
     }
 }
 

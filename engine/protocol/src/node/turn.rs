@@ -201,6 +201,10 @@ pub enum Output {
         location: Option<String>,
         /// Additional lines that explain the problem.
         details: Vec<String>,
+        /// The code that probably causes the problem.
+        hint: Option<Box<crate::hint::Hint>>,
+        /// Identifies the check that found the problem.
+        key: crate::FailureKey,
     },
     /// A thread of the node is busy-waiting instead of blocking.
     Busy {

@@ -183,7 +183,7 @@ impl EntryAuditor<'_> {
         }
         let violations = findings.violations.into_values();
         let failed = violations
-            .map(|violation| (violation.first_run, violation.first_failure.failure.message));
+            .map(|violation| (violation.first_run, violation.first_failure.failure.full_message()));
         let (found, message) = failed.chain(findings.first_warning).min().unzip();
         let (runs, wall_s) = (findings.runs, findings.wall_time.as_secs_f64());
         Ok(Some(Explored { runs, wall_s, found, message }))

@@ -77,7 +77,7 @@ pub(super) fn suggest_go_exploration(
 fn blames_unit_tested_code(suite: &SuiteReport) -> bool {
     let mut failures = suite.tests.iter().flat_map(|test| &test.failures);
     failures.any(|failure| {
-        let hint = reports::hint::explain(failure.property.as_deref(), &failure.message).hint;
+        let hint = reports::hint::for_failure(&failure.as_failure());
         let likely_part = hint.and_then(|hint| hint.parts().first().copied());
         likely_part.is_some_and(|part| UNIT_TESTED_PARTS.contains(&part))
     })

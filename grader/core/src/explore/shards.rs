@@ -100,8 +100,9 @@ fn read_shard_report(file: &Path) -> anyhow::Result<(Shard, Exploration)> {
     // Keep only the error's message. The message already includes the cause, which would otherwise
     // be printed twice.
     let text = files::bytes(file, FOUND_CAP, Links::Followed).map_err(Error::msg)?;
-    let report: Exploration = harmless::from_json(&text, &["path"])
+    let mut report: Exploration = harmless::from_json(&text, &["path"])
         .context("is not a JSON report of `grader explore`")?;
+    report.convert_old_failures();
     for violation in &report.violations {
         parse_failed_run(&violation.found).context("is damaged")?;
     }

@@ -227,7 +227,8 @@ fn is_replaced(result: &RunResult) -> bool {
 fn warning_as_failure(result: &RunResult) -> Option<Failure> {
     let record = result.record.as_ref().filter(|_| result.ending == Ending::Passed)?;
     let warning = record.warnings.first()?;
-    Some(Failure::new(FailureKind::Check, format!("warning: {warning}")))
+    let key = protocol::FailureKey::from_text(warning);
+    Some(Failure { key, ..Failure::new(FailureKind::Check, format!("warning: {warning}")) })
 }
 
 /// After a crash in a Go lab, the judge prints this heading and then repeats the test's last

@@ -6,6 +6,7 @@
 //! kernel refused to create a process or a thread for the run, the machine must be able to start
 //! [`GRANTED_THREADS`] threads.
 
+use protocol::FailureKey;
 use protocol::{Cause, Clock};
 use runner::{Ending, RunResult};
 
@@ -32,8 +33,9 @@ pub(super) fn check_machine(mut result: RunResult, starts_programs: bool) -> Run
         _ => BASELINE_THREADS,
     };
     if let Err(stop) = machine::check_room(threads) {
-        let original_message = std::mem::replace(&mut failure.message, stop.message);
-        failure.details.insert(0, format!("then: {original_message}"));
+        failure.details.insert(0, format!("then: {}", failure.full_message()));
+        (failure.message, failure.key) = (stop.message, FailureKey::from_caller());
+        (failure.hint, failure.detail_hint) = (None, None);
         result.cause = Some(Cause::Machine);
     }
     result

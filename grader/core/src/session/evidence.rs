@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use reports::groups::shape;
+use reports::groups::Key;
 use reports::terminal::Options;
 use reports::trace::{Selection, columns};
 use reports::{Report, Timeline, Trace};
@@ -48,9 +48,8 @@ pub struct EvidenceStore {
 #[derive(Debug)]
 struct KeptFolder {
     test: String,
-    /// Identifies the failure by the test step that failed, and by the failure message with its
-    /// numbers masked.
-    failure: (Option<String>, String),
+    /// Identifies the failure by the test step that failed, and by the key of its group.
+    failure: (Option<String>, Key),
     /// Path of the log file of the failed run. The folder contains the files of that run.
     log: PathBuf,
     bytes: usize,
@@ -86,7 +85,7 @@ impl EvidenceStore {
         if let Some(failure) = result.failure().filter(|_| self.keeps_files) {
             let folder = KeptFolder {
                 test: test.to_owned(),
-                failure: (failure.step.clone(), shape(&failure.message)),
+                failure: (failure.step.clone(), Key::of(failure)),
                 log: log.to_owned(),
                 bytes: evidence.files.iter().map(|(_, contents)| contents.len()).sum(),
             };
@@ -168,8 +167,9 @@ mod tests {
     #[test]
     fn saved_folders_of_failed_runs_are_limited_in_number_and_size() {
         let mut store = EvidenceStore::default();
-        let mut fits = |test: &str, message: &str, bytes: usize| {
-            let (test, failure) = (test.to_owned(), (None, message.to_owned()));
+        let mut fits = |test: &str, check: &str, bytes: usize| {
+            let failure = protocol::Failure::check("wrong output").distinguished_by(check);
+            let (test, failure) = (test.to_owned(), (None, Key::of(&failure)));
             store.make_room(KeptFolder { test, failure, log: PathBuf::new(), bytes }).unwrap()
         };
         assert!((0..50).all(|_| fits("a", "one", 10)), "a new run replaces the previous run");

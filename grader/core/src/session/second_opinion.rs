@@ -219,7 +219,7 @@ impl RealClockRunner<'_> {
             match run.result.failure() {
                 None => opinion.passed += 1,
                 Some(failure) if failure.kind.says_nothing() => {}
-                Some(failure) => opinion.failure = Some(protocol::cut(&failure.message)),
+                Some(failure) => opinion.failure = Some(protocol::cut(&failure.full_message())),
             }
         });
     }

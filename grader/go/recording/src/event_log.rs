@@ -205,7 +205,10 @@ impl EventLog {
             self.events.push(Event { ns: record.ns, node, kind });
         }
         if let Some(violation) = violation {
-            self.add_step(record.ns, &format!("{}: {}", violation.title(), violation.message));
+            self.add_step(
+                record.ns,
+                &format!("{}: {}", violation.title(), violation.full_message()),
+            );
         }
     }
 

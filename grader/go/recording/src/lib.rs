@@ -37,6 +37,7 @@
 //! | `budget` | limits the total memory of the checks |
 //! | `played` | collects the history of an exploration scenario |
 //! | `operations` | explains a wrong answer of a key/value store |
+//! | `diagnosis` | adds an explanation to the failure of a course's test |
 //! | `standstill` | finds the last change in a run whose clients make no progress |
 //! | `exit` | describes how a process has ended |
 //! | `event_log` | collects the events for the trace |
@@ -55,6 +56,7 @@ mod budget;
 mod claim;
 mod connectivity;
 mod deliveries;
+mod diagnosis;
 mod dialect;
 mod event_log;
 mod exit;
@@ -89,6 +91,8 @@ use std::rc::Rc;
 
 use activity::Activity;
 #[doc(hidden)]
+pub use diagnosis::Diagnosis;
+#[doc(hidden)]
 pub use dialect::Dialect;
 use event_log::EventLog;
 use groups::Groups;
@@ -101,7 +105,6 @@ pub use record::{Class, Hook};
 use record::{OwnedRecord, Record, RecordKind, RecordReader};
 use sample::Sample;
 pub use stalls::Stalls;
-#[doc(hidden)]
 pub use standstill::Standstill;
 
 /// The results of the Raft checkers for one run.
@@ -130,19 +133,19 @@ pub struct Review {
     /// The state of the Raft clusters at the end of the run, which is used to diagnose a failed
     /// test.
     pub stalls: Stalls,
-    /// Lines that explain a wrong or missing answer of a key/value store. The list is empty if no
-    /// trace was requested, or if the recording shows no wrong or missing answer.
-    pub explanation: Vec<String>,
+    /// The explanation of a wrong or missing answer of a key/value store. `None` if no trace was
+    /// requested, or if the recording shows no wrong or missing answer.
+    pub explanation: Option<Diagnosis>,
     /// The part of the log that contains the operations in `explanation`.
     #[doc(hidden)]
     pub log_focus: Option<LogFocus>,
     /// The last change in the run, if the clients made no progress afterwards. `None` if no trace
-    /// was requested, or if `explanation` is not empty.
+    /// was requested, or if there is an `explanation`.
     #[doc(hidden)]
     pub standstill: Option<Standstill>,
     /// A line about the server with the largest Raft state, for a test that rejects that size.
     #[doc(hidden)]
-    pub largest_log: Option<String>,
+    pub largest_log: Option<Diagnosis>,
     /// The history and statistics of the exploration scenario, if the run executed a scenario.
     #[doc(hidden)]
     pub played: Played,
@@ -333,7 +336,8 @@ pub fn review_with(
         text.extend(["; ", first_term::TERM_SHIFT_NOTE]);
     }
     if let Some(explanation) = explanation {
-        (review.explanation, review.log_focus) = (explanation.lines, Some(explanation.log_focus));
+        (review.explanation, review.log_focus) =
+            (Some(explanation.diagnosis), Some(explanation.log_focus));
     }
     Ok(Review { played: run.played, dialect, standstill, ..review })
 }

@@ -6,6 +6,7 @@ use protocol::hint::Part::{RequestingSnapshots, TakingSnapshots};
 use protocol::hint::{Explanation, Hint};
 use protocol::trace::ServerName;
 
+use crate::Diagnosis;
 use crate::group::Group;
 use crate::groups::RaftInstance;
 use crate::record::{Hook, Record, RecordKind};
@@ -59,7 +60,7 @@ impl LogSizes {
 
     /// Describes the server that has the largest Raft state at the end of the run, and gives a
     /// hint. Returns `None` if no server has saved any state.
-    pub(crate) fn explain_largest(&self, clusters: &[Group]) -> Option<String> {
+    pub(crate) fn explain_largest(&self, clusters: &[Group]) -> Option<Diagnosis> {
         let (&(cluster, server), storage) =
             self.0.iter().rev().max_by_key(|(_, storage)| storage.state_bytes)?;
         let has_snapshots = self.0.values().any(|storage| storage.has_saved_snapshot);
@@ -89,6 +90,6 @@ impl LogSizes {
         };
         let (server, bytes) = (ServerName(server), storage.state_bytes);
         let facts = format!("{server}{group} has saved {bytes} bytes of Raft state, and {cause}");
-        (bytes > 0).then(|| Explanation::new(facts, hint).into())
+        (bytes > 0).then(|| Diagnosis::new(Explanation::new(facts, hint), []))
     }
 }

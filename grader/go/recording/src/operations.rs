@@ -36,6 +36,7 @@ use self::requests::Requests;
 use self::stuck_client::StuckClientSearch;
 pub(crate) use self::whole_values::WholeValues;
 use self::wording::Names;
+use crate::Diagnosis;
 use crate::event_log::EventLog;
 use crate::groups::Groups;
 use crate::lanes::Lanes;
@@ -49,7 +50,7 @@ const STUCK_FOCUS_NS: u64 = 3_000_000_000;
 pub(crate) struct Explanation {
     /// The text of the explanation. The first line says what is wrong and which code to inspect.
     /// The next lines list the operations that prove it. The last lines say what the servers did.
-    pub(crate) lines: Vec<String>,
+    pub(crate) diagnosis: Diagnosis,
     /// The start event of each operation that `lines` lists, as an index into the `EventLog`.
     pub(crate) listed_start_events: Vec<usize>,
     pub(crate) log_focus: LogFocus,
@@ -95,11 +96,10 @@ pub(crate) fn explain(
     let key = operations[cause.finding.wrong_operation].key;
     let is_stuck = cause.finding.symptom == Symptom::NeverReturned;
     let to_ns = event_log.events[to_event].ns + if is_stuck { STUCK_FOCUS_NS } else { 0 };
-    let mut lines = vec![names.headline(&cause, &operations)];
-    lines.extend(listed.iter().map(|operation| names.operation_line(operation)));
-    lines.extend(cause.facts);
+    let headline = names.headline(&cause, &operations);
+    let operation_lines = listed.iter().map(|operation| names.operation_line(operation));
     Some(Explanation {
-        lines,
+        diagnosis: Diagnosis::new(headline, operation_lines.chain(cause.facts)),
         listed_start_events: listed.iter().map(|operation| operation.start_event).collect(),
         log_focus: LogFocus::new(key, event_log.events[from_event].ns, to_ns),
     })

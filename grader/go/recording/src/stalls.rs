@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use protocol::hint::Explanation;
 use raft_checkers::Checkers;
 
+use crate::Diagnosis;
 use crate::connectivity::Connectivity;
 use crate::method_names::MethodNames;
 
@@ -32,12 +34,12 @@ pub(crate) struct FinalGroupState {
 }
 
 impl Stalls {
-    /// Returns a message that says when and why a cluster stopped making progress. `end` is the
+    /// Returns a diagnosis that says when and why a cluster stopped making progress. `end` is the
     /// time at which the run ended.
     ///
     /// Returns `None` if the checkers found no cause, or if no cluster was stuck near the end of
     /// the run. A cluster counts as stuck only if a majority of its servers was connected.
-    pub fn diagnose(self, end: Duration) -> Option<String> {
+    pub fn diagnose(self, end: Duration) -> Option<Diagnosis> {
         self.groups.into_iter().find_map(
             |FinalGroupState { name, mut checkers, connectivity, method_names }| {
                 let connected =
@@ -51,9 +53,14 @@ impl Stalls {
                     checkers.stall(&connected.servers, Duration::from_nanos(connected.since_ns))?;
                 let group =
                     if self.has_several_groups { format!(" in {name}") } else { String::new() };
-                let (since, cause) =
-                    (stall.since.as_secs_f64(), method_names.substitute(&stall.cause));
-                Some(format!("no progress{group} since {since:.2} s: {cause}"))
+                let prefix =
+                    format!("no progress{group} since {:.2} s: ", stall.since.as_secs_f64());
+                let line = prefix.clone() + &method_names.substitute(&stall.cause.to_string());
+                let facts = prefix + &method_names.substitute(&stall.cause.facts);
+                Some(Diagnosis {
+                    headline: Explanation { facts, ..stall.cause },
+                    lines: vec![line],
+                })
             },
         )
     }

@@ -18,6 +18,7 @@ use protocol::LogFocus;
 use protocol::hint::{Explanation, Part};
 
 use self::exchanges::Exchange;
+use crate::Diagnosis;
 use crate::deliveries::Deliveries;
 use crate::event_log::EventLog;
 use crate::groups::Groups;
@@ -43,8 +44,8 @@ const AFTER_REFUSAL: &str = "A refused `Put` changes nothing, so check which ver
 pub struct Standstill {
     /// The time of the last change.
     pub since: Duration,
-    /// The text of the description. Only the first line may contain a hint.
-    pub lines: Vec<String>,
+    /// The text of the description.
+    pub diagnosis: Diagnosis,
     /// The part of the log that shows the last change.
     pub log_focus: LogFocus,
 }
@@ -119,12 +120,11 @@ pub(crate) fn find(
         lines.push(format!("last change: {}", last_change.describe(event_log)));
         last_change.start_event
     };
-    lines.insert(0, headline.into());
     lines.extend(describe_repeats(repeats));
     let last_event = lost_tasks.first().map_or(last_change.end_event, |task| task.exit_event);
     Some(Standstill {
         since: Duration::from_nanos(since_ns),
-        lines,
+        diagnosis: Diagnosis::new(headline, lines),
         log_focus: LogFocus::on_last_change(ns(first_event), ns(last_event) + FOCUS_NS),
     })
 }

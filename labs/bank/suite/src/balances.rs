@@ -1,8 +1,10 @@
 //! Helpers that create a bank with known balances, and check the balances after a call.
 
+use std::mem::discriminant;
+
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labkit::{Context, Failure};
-use protocol::hint::{Explanation, Part};
+use protocol::hint::Part;
 
 use super::checks::{CallExt, check_result};
 use crate::proxy::Bank;
@@ -35,17 +37,14 @@ pub(super) fn check_call(
             ..failure
         }
     })?;
-    check_balances(bank, call, balances).map_err(|mut failure| {
-        if let Err(error) = answer {
-            let facts = format!(
-                "{}. The call correctly returned `Err({error:?})`, so it must not change any \
-                 balance",
-                failure.message
-            );
-            let advice = "Check for every error before you change a balance";
-            failure.message = Explanation::new(facts, Part::ChangingBalances.advise(advice)).into();
-        }
-        failure
+    check_balances(bank, call, balances).map_err(|failure| {
+        let Err(error) = answer else { return failure };
+        let message = format!(
+            "{}. The call correctly returned `Err({error:?})`, so it must not change any balance",
+            failure.message
+        );
+        let advice = "Check for every error before you change a balance";
+        Failure { message, ..failure }.with_hint(Part::ChangingBalances.advise(advice))
     })
 }
 
@@ -55,5 +54,6 @@ pub(super) fn check_balances(bank: &Bank, call: Call, balances: &Balances) -> Re
     balances.iter().try_for_each(|(id, balance)| {
         let label = format!("balance({id}) after {call}");
         check_result(&label, &bank.perform(Call::Balance(*id)), &Ok(Answer::Is(*balance)))
+            .map_err(|failure| failure.distinguished_by(discriminant(&call)))
     })
 }

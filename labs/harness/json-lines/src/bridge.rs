@@ -292,7 +292,6 @@ impl Bridge {
         is_init: bool,
     ) -> Result {
         let is_strict = self.mode == Mode::Check;
-        let protocol_error = |reason: String, expected| Err(ProtocolError::new(reason, expected));
         match action {
             Action::Reply { id, result } => {
                 let Some(callback) = state.reply_callbacks.remove(&id) else {
@@ -300,17 +299,20 @@ impl Bridge {
                         "the program sent a `reply` to event {id}, but that event is not waiting \
                          for a reply"
                     );
-                    return protocol_error(
+                    return Err(ProtocolError::new(
                         reason,
                         "exactly one `reply` for each event that has an `id`",
-                    );
+                    ));
                 };
                 callback(result)?;
             }
             Action::Send { id, to, method, args } => {
                 if let Some(id) = id.filter(|id| is_strict && !state.pending_sends.insert(*id)) {
                     let reason = format!("the program used the `id` {id} in two `send` actions");
-                    return protocol_error(reason, "a different `id` in each `send` action");
+                    return Err(ProtocolError::new(
+                        reason,
+                        "a different `id` in each `send` action",
+                    ));
                 }
                 self.send_rpc(id, to, method, args)?;
             }
@@ -323,10 +325,10 @@ impl Bridge {
                     let reason = format!(
                         "the program set the timer `{name}` to an invalid duration of {after_ms} ms"
                     );
-                    return protocol_error(
+                    return Err(ProtocolError::new(
                         reason,
                         "a duration of 0 or more milliseconds in the field `after`",
-                    );
+                    ));
                 };
                 let due = Instant::now() + after.clamp(MIN_TIMER_DURATION, MAX_TIMER_DURATION);
                 state.timers.insert(name, Timer { due, after_ms });
@@ -337,17 +339,20 @@ impl Bridge {
                     "the program sent a `serve` action for the method `{method}` after its \
                      response to `init`"
                 );
-                return protocol_error(
+                return Err(ProtocolError::new(
                     reason,
                     "`serve` actions only in the response to the `init` event",
-                );
+                ));
             }
             Action::Serve { method } if is_strict && !method.contains('.') => {
                 let reason = format!(
                     "the program sent a `serve` action for `{method}`, but no message can reach a \
                      method whose name has no dot"
                 );
-                return protocol_error(reason, "a method name with a dot, such as `Store.Put`");
+                return Err(ProtocolError::new(
+                    reason,
+                    "a method name with a dot, such as `Store.Put`",
+                ));
             }
             Action::Serve { method } => {
                 state.served_methods.insert(method);
@@ -495,7 +500,7 @@ impl Bridge {
         line: Option<usize>,
         error: ProtocolError,
     ) -> ! {
-        let ProtocolError { reason, expected } = error;
+        let ProtocolError { reason, expected, key } = error;
         let line = line.and_then(|index| program.response.split(|byte| *byte == b'\n').nth(index));
         let mut details = vec![format!("event: {}", display_line(&program.event))];
         details.extend(line.map(|line| format!("invalid line: {}", display_line(line))));
@@ -504,6 +509,6 @@ impl Bridge {
             Mode::Test(_) => format!("{} failed: {reason}", self.config.name),
             Mode::Check | Mode::Greeting => reason,
         };
-        world::end(Failure { details, ..Failure::new(FailureKind::Crash, message) })
+        world::end(Failure { details, key, ..Failure::new(FailureKind::Crash, message) })
     }
 }

@@ -10,7 +10,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use protocol::{Failure, FailureKind};
+use protocol::{Failure, FailureKey, FailureKind};
 
 use crate::refusal::{self, is_sandbox_denial};
 use crate::sources::Sources;
@@ -105,6 +105,13 @@ impl Crash<'_> {
             details.push(format!("event: {}", self.event));
         }
         let failure = Failure { location, details, ..Failure::new(FailureKind::Crash, message) };
+        let failure = match (self.failure_mode, cause) {
+            (FailureMode::TimedOut(_), _) => failure,
+            (FailureMode::Exited(_), Some((exception, _))) => {
+                Failure { key: FailureKey::from_text(&exception.description), ..failure }
+            }
+            (FailureMode::Exited(status), None) => failure.distinguished_by(status.code()),
+        };
         (failure, traceback.map_or(self.printed_lines.len(), |traceback| traceback.start_line))
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::FailureKey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -138,11 +139,13 @@ pub(super) type SavedValues = BTreeMap<String, Value>;
 pub(super) struct ProtocolError {
     pub(super) reason: String,
     pub(super) expected: String,
+    pub(super) key: FailureKey,
 }
 
 impl ProtocolError {
+    #[track_caller]
     pub(super) fn new(reason: impl Into<String>, expected: impl Into<String>) -> Self {
-        Self { reason: reason.into(), expected: expected.into() }
+        Self { reason: reason.into(), expected: expected.into(), key: FailureKey::from_caller() }
     }
 }
 

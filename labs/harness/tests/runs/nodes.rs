@@ -221,6 +221,8 @@ fn run_incarnation(misbehavior: &str, mut pipes: Pipes) {
 /// events to `report`.
 fn run_first_turn(misbehavior: &str, report: &mut Report, pipes: &mut Pipes) {
     let verdict = |kind, message: &str| Output::Verdict {
+        hint: None,
+        key: protocol::FailureKey::default(),
         kind,
         message: message.to_owned(),
         location: None,

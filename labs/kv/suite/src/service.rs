@@ -183,9 +183,10 @@ impl Service {
 
     /// Builds the failure for a service that makes no progress. If the history already has a wrong
     /// answer, returns that failure instead, because it is more informative.
+    #[track_caller]
     fn no_progress_failure(&self, message: String) -> Failure {
         let message = match (self.raft.stuck_after_snapshot(), self.raft.idle_leader()) {
-            (Some(cause), _) => format!("{message}. Likely cause: {cause}"),
+            (Some(cause), _) => cause.prefixed(format!("{message}. Likely cause: ")),
             (None, Some(leader)) => {
                 let facts =
                     format!("{message}. The leader, server {leader}, has committed its whole log");
@@ -193,16 +194,14 @@ impl Service {
                     "Every waiting handler must be woken or time out, also at a deposed leader and \
                      for a repeated request. A client must then try the other servers",
                 );
-                Explanation::new(facts, hint).into()
+                Explanation::new(facts, hint)
             }
-            (None, None) => message,
+            (None, None) => Explanation::without_hint(message),
         };
-        let liveness_failure =
-            || Failure { kind: FailureKind::Liveness, ..self.cluster.ctx().overdue(message) };
-        self.check_history()
-            .err()
-            .filter(|failure| failure.kind == FailureKind::Safety)
-            .unwrap_or_else(liveness_failure)
+        match self.check_history() {
+            Err(failure) if failure.kind == FailureKind::Safety => failure,
+            _ => Failure { kind: FailureKind::Liveness, ..self.cluster.ctx().overdue(message) },
+        }
     }
 
     /// Makes `calls` at `client`, and waits until they have returned.
@@ -235,7 +234,7 @@ impl Service {
     /// Adds what the test knows about the servers to the hint of a wrong answer. The `target` part
     /// comes first if it fits the answers.
     fn refine_hint(&self, failure: Failure, target: Option<Part>) -> Failure {
-        let Some(mut hint) = failure.hint().filter(|hint| !hint.parts().is_empty()) else {
+        let Some(mut hint) = failure.hint.as_deref().cloned() else {
             return failure;
         };
         // A snapshot can lose writes, or the table that detects duplicates.

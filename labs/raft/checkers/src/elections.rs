@@ -109,14 +109,14 @@ impl Checkers {
 
     /// Explains why the `connected` servers have had no usable leader since the time `since`.
     /// Returns `None` if the observed messages do not show the reason.
-    pub fn why_nobody_leads(&self, connected: &[ServerId], since: Duration) -> Option<String> {
+    pub fn why_nobody_leads(&self, connected: &[ServerId], since: Duration) -> Option<Explanation> {
         let scope = Scope { servers: connected, after_term: 0, since };
         let stall = self.leader_churn_stall(scope).or_else(|| {
             let (term, leader) = self.leader_among(connected)?;
             leader.inactive_leader_stall(term)
         });
-        let explanation = stall.map(|stall| stall.explanation);
-        explanation.or_else(|| self.explain_failed_elections(scope)).map(String::from)
+        let explanation = stall.map(|stall| stall.cause);
+        explanation.or_else(|| self.explain_failed_elections(scope))
     }
 
     /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
@@ -125,15 +125,15 @@ impl Checkers {
     /// Returns `None` if the outcome is unknown. Usually also returns `None` if a server has won
     /// one of these elections. The exceptions are a cluster of one server, and a winner that
     /// another server refuses to follow.
-    pub fn elections_after(&self, term: Term) -> Option<String> {
+    pub fn elections_after(&self, term: Term) -> Option<Explanation> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
         let scope = Scope { servers: &servers, after_term: term, since: Duration::ZERO };
-        self.explain_failed_elections(scope).map(String::from)
+        self.explain_failed_elections(scope)
     }
 
     /// Describes the outcome of the elections since the last election that had a winner.
     /// Returns `None` if a follower still answers that winner, because no election is then due.
-    pub fn elections_since_the_last_leader(&self) -> Option<String> {
+    pub fn elections_since_the_last_leader(&self) -> Option<Explanation> {
         let Some((term, leader)) = self.leaders.last_key_value() else {
             return self.elections_after(0);
         };

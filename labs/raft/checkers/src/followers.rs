@@ -298,8 +298,8 @@ impl Checkers {
     /// Describes a server that refused an AppendEntries from a leader of `term` or a later term,
     /// although the server was known to have the request's `prev` entry. Returns `None` if there is
     /// no such server.
-    pub fn refused_leader(&self, term: Term) -> Option<String> {
-        self.explain_refused_leader(term).map(String::from)
+    pub fn refused_leader(&self, term: Term) -> Option<Explanation> {
+        self.explain_refused_leader(term)
     }
 
     pub(crate) fn explain_refused_leader(&self, term: Term) -> Option<Explanation> {

@@ -165,7 +165,7 @@ impl Checkers {
     /// Describes the current leader if it has received a later term in a reply but keeps leading.
     /// An example is "server 1 still acts as the leader of term 1, although it received a reply
     /// with the higher term 3 from server 2 (§5.1)".
-    pub fn ignores_a_later_term(&self) -> Option<String> {
+    pub fn ignores_a_later_term(&self) -> Option<Explanation> {
         let (server, term) = self.latest_winner()?;
         let (later, from, received_at) = self.servers[server].later_term_reply?;
         let grace_end = received_at + REACTION_GRACE_PERIOD;
@@ -174,15 +174,15 @@ impl Checkers {
                 "server {server} still acts as the leader of term {term}, although it received a \
                  reply with the higher term {later} from server {from} (§5.1)"
             );
-            Explanation::new(facts, Part::ChangingTerms).into()
+            Explanation::new(facts, Part::ChangingTerms)
         })
     }
 
     /// Explains why `server`, the current leader, started its election. An example is "server 1
     /// started an election after the previous leader, server 2, had sent it no AppendEntries for
     /// 0.62 s".
-    pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
-        self.explain_candidacy(server).map(String::from)
+    pub fn why_it_stood(&self, server: ServerId) -> Option<Explanation> {
+        self.explain_candidacy(server)
     }
 
     fn explain_candidacy(&self, server: ServerId) -> Option<Explanation> {
@@ -249,13 +249,13 @@ impl Checkers {
 
     /// Describes how long the leader of `term` has sent no AppendEntries, such as "the leader of
     /// term 2 has sent no AppendEntries for 4.1 s". Returns `None` if that time is short.
-    pub fn silence_of_leader(&self, term: Term) -> Option<String> {
+    pub fn silence_of_leader(&self, term: Term) -> Option<Explanation> {
         let silence = self.elapsed_since(self.leaders.get(&term)?.last_sent_at());
         (silence > MAX_HEARTBEAT_GAP).then(|| {
             let seconds = silence.as_secs_f64();
             let facts =
                 format!("the leader of term {term} has sent no AppendEntries for {seconds:.1} s");
-            Explanation::new(facts, silent_leader_hint()).into()
+            Explanation::new(facts, silent_leader_hint())
         })
     }
 }

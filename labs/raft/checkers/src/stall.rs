@@ -26,14 +26,12 @@ pub struct Stall {
     pub since: Duration,
     /// One or two sentences that say which step of the protocol did not happen, and which code to
     /// look at.
-    pub cause: String,
-    /// The typed form of `cause`.
-    pub(crate) explanation: Explanation,
+    pub cause: Explanation,
 }
 
 impl Stall {
-    pub(crate) fn new(since: Duration, explanation: Explanation) -> Self {
-        Self { since, cause: explanation.to_string(), explanation }
+    pub(crate) fn new(since: Duration, cause: Explanation) -> Self {
+        Self { since, cause }
     }
 }
 

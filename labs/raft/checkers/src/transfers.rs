@@ -187,8 +187,8 @@ impl Checkers {
 
     /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
     /// since the latest leader sent it a snapshot.
-    pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<String> {
-        self.explain_stuck_snapshot(servers).map(String::from)
+    pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<Explanation> {
+        self.explain_stuck_snapshot(servers)
     }
 
     pub(crate) fn explain_stuck_snapshot(&self, servers: &[ServerId]) -> Option<Explanation> {

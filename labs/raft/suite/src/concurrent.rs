@@ -50,13 +50,12 @@ pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
             return Ok(());
         }
     }
-    Err(cluster.ctx().failure(format!(
+    Err(cluster.ctx().failure(cluster.no_leader_reason(since).prefixed(format!(
         "the term must stay the same while five commands are committed, because no server or \
          network link fails. But the term changed in each of {tries} attempts, which were {} s \
-         apart{}",
+         apart",
         RETRY_DELAY.as_secs(),
-        cluster.no_leader_reason(since)
-    )))
+    ))))
 }
 
 /// Returns the term in which `leader` is the leader, or `None` if that server is no longer the

@@ -85,12 +85,14 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     Ok(())
 }
 
+#[track_caller]
 fn too_many_rpcs(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
     FewRpcs.broken(limit_exceeded(cluster, limit, message))
 }
 
 /// Creates the failure for a run that has sent more than `limit` allows. The details list the
 /// requests that the servers sent, and explain how to raise the limit.
+#[track_caller]
 fn limit_exceeded(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
     let sent = cluster.lab().observers.safety.with_checkers(|checkers| checkers.requests_by_kind());
     let sent = (!sent.is_empty())

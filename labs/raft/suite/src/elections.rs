@@ -63,15 +63,14 @@ pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result 
     thread::sleep(2 * election_time());
     let new_term = cluster.same_term()?;
     if new_term != term {
-        let message = format!(
+        let message = cluster.leader_change_reason().prefixed(format!(
             "the term changed from {term} to {new_term} within {} s, although no server or network \
-             link failed{}",
+             link failed",
             (2 * election_time()).as_secs_f64(),
-            cluster.leader_change_reason()
-        );
+        ));
         match stability {
             LeaderStability::Lasting => return Err(cluster.ctx().overdue(message)),
-            LeaderStability::Any => cluster.ctx().warn(message),
+            LeaderStability::Any => cluster.ctx().warn(message.to_string()),
         }
     }
 

@@ -13,6 +13,7 @@
 use labkit::{Failure, FailureKind, Result};
 use labrt::thread;
 use labrt::time::Duration;
+use protocol::hint::Explanation;
 use raft_api::{ServerId, Term};
 
 use super::Cluster;
@@ -67,7 +68,7 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
         cluster.step(4);
         late_elections += u32::from(successor.is_none());
         if let Some(cause) = cause.filter(|_| late_elections > MAX_LATE_ELECTIONS) {
-            return Err(late_elections_failure(cluster, round, late_elections, &cause));
+            return Err(late_elections_failure(cluster, round, late_elections, cause));
         }
         leader = match successor {
             Some(successor) => successor,
@@ -104,34 +105,32 @@ fn explain_missing_leader(
     leader: ServerId,
     crash_time: Duration,
     was_leader: bool,
-) -> String {
+) -> Explanation {
     if was_leader {
-        return format!(
-            "no server became the leader in time{}",
-            cluster.no_leader_reason(crash_time)
-        );
+        return cluster
+            .no_leader_reason(crash_time)
+            .prefixed("no server became the leader in time");
     }
     // The server had already stopped being the leader before the test crashed it. The message
     // therefore reports the unexpected change of leader.
-    format!(
+    cluster.leader_change_reason().prefixed(format!(
         "server {leader} was elected, but was no longer the leader {} s later, although no server \
-         crashed and no message was lost in that time{}",
+         crashed and no message was lost in that time",
         REJOIN_TIME.as_secs_f64(),
-        cluster.leader_change_reason()
-    )
+    ))
 }
 
-fn late_elections_failure(cluster: &Cluster, lost: u32, late: u32, cause: &str) -> Failure {
+fn late_elections_failure(cluster: &Cluster, lost: u32, late: u32, cause: Explanation) -> Failure {
     let reason = if let Some(refusal) = cluster.lab().observers.safety.describe_refused_leader() {
-        format!("Hint: {refusal}")
+        refusal.prefixed("Hint: ")
     } else {
         let (min, max) = (LATENCY_LEAST.as_millis(), LATENCY.as_millis());
-        format!("Messages take {min} to {max} ms in this test. In the last round, {cause}")
+        cause.prefixed(format!("Messages take {min} to {max} ms in this test. In the last round, "))
     };
-    let message = format!(
+    let message = reason.prefixed(format!(
         "expected a stable new leader within {} s of each leader crash, but there was no such \
-         leader in {late} of {lost} rounds. {reason}",
+         leader in {late} of {lost} rounds. ",
         NEW_LEADER_DEADLINE.as_secs(),
-    );
+    ));
     Failure { kind: FailureKind::Liveness, ..cluster.ctx().overdue(message) }
 }

@@ -217,20 +217,21 @@ impl<'a> Aggregation<'a> {
             return Ok(());
         };
         blame_last_calls(1);
-        Err(self.ctx.failure(format!(
+        let is_late = deviation == "late";
+        let message = self.explain_arrival_time(received_at.elapsed, is_late).prefixed(format!(
             "the report of batch {batch} arrived too {deviation}. {due}. The period is {}. The \
-             test waited {} for this report, which arrived {} after the start{}",
+             test waited {} for this report, which arrived {} after the start",
             format_duration(self.period),
             format_duration(since_last),
             format_duration(since_start),
-            self.explain_arrival_time(received_at.elapsed, deviation == "late")
-        )))
+        ));
+        Err(self.ctx.failure(message).distinguished_by(is_late))
     }
 
     /// Returns a hint about a report that arrived too early or too late, at `time`. The hint
     /// applies if a station answered at that same time, or exactly one period before a late report.
-    /// Otherwise returns an empty string.
-    fn explain_arrival_time(&self, time: Duration, is_late: bool) -> String {
+    /// Otherwise returns an empty explanation.
+    fn explain_arrival_time(&self, time: Duration, is_late: bool) -> Explanation {
         let slack = self.latency_probe.slack().max(Duration::from_millis(1));
         let follows_answer = |delay| self.stations.has_answer_at(time.saturating_sub(delay), slack);
         let (fact, advice) = if is_late && follows_answer(self.period) {
@@ -252,12 +253,12 @@ impl<'a> Aggregation<'a> {
                  for a lock that is held during `get_weather_data`",
             )
         } else {
-            return String::new();
+            return Explanation::default();
         };
         let may_be_blocked = is_late && follows_answer(Duration::ZERO);
         let hint =
             Part::EndingBatches.advise(advice).or_at(may_be_blocked.then_some(Part::Locking));
-        Explanation::new(format!(", {fact}"), hint).into()
+        Explanation::new(format!(", {fact}"), hint)
     }
 
     /// Checks that `report` belongs to the next batch, that every station was called for that
@@ -303,11 +304,10 @@ impl<'a> Aggregation<'a> {
                 answers.optional.append(&mut answers.in_time);
             }
             blame_last_calls(1);
-            let failure = self.ctx.failure(format!(
+            let failure = self.ctx.failure(answers.explain(value).prefixed(format!(
                 "the aggregator reported the wrong average {value:.3} for batch {batch}. The \
-                 expected value is {expected}{}",
-                answers.explain(value)
-            ));
+                 expected value is {expected}",
+            )));
             return Err(Failure { details: answers.details(), ..failure });
         }
         self.report_count += 1;

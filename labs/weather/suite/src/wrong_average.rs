@@ -34,9 +34,9 @@ pub(super) struct BatchAnswers {
 
 impl BatchAnswers {
     /// Returns a hint to append to the failure's message, if a common mistake would produce the
-    /// `reported` average. Otherwise returns an empty string. Each mistake is tried both without
-    /// and with the `optional` answers.
-    pub(super) fn explain(&self, reported: f64) -> String {
+    /// `reported` average. Otherwise returns an empty explanation. Each mistake is tried both
+    /// without and with the `optional` answers.
+    pub(super) fn explain(&self, reported: f64) -> Explanation {
         let with_optional = [&*self.in_time, &self.optional].concat();
         let mut counted = [&self.in_time, &with_optional].into_iter();
         counted.find_map(|in_time| self.find_mistake(in_time, reported)).unwrap_or_default()
@@ -44,7 +44,7 @@ impl BatchAnswers {
 
     /// Describes a common mistake that would produce the `reported` average. `in_time` contains the
     /// answers that a correct average includes.
-    fn find_mistake(&self, in_time: &[StationAnswer], reported: f64) -> Option<String> {
+    fn find_mistake(&self, in_time: &[StationAnswer], reported: f64) -> Option<Explanation> {
         let Self { station_count, late, earlier, .. } = self;
         let total = sum(in_time);
         let count = in_time.len() as f64;
@@ -98,7 +98,7 @@ impl BatchAnswers {
         } else {
             return None;
         };
-        Some(Explanation::new(format!(". The reported value {fact}"), hint).into())
+        Some(Explanation::new(format!(". The reported value {fact}"), hint))
     }
 
     /// Returns the lines that list the answers, for the failure's details.
@@ -158,9 +158,9 @@ mod tests {
             (15.0, "leaves out one answer"),
         ] {
             let explanation = answers.explain(reported);
-            assert!(explanation.contains(fact), "{reported}: {explanation}");
+            assert!(explanation.facts.contains(fact), "{reported}: {explanation}");
         }
-        assert_eq!(answers.explain(12.345), "");
-        assert_eq!(answers.explain(f64::NAN), "");
+        assert_eq!(answers.explain(12.345), Explanation::default());
+        assert_eq!(answers.explain(f64::NAN), Explanation::default());
     }
 }

@@ -20,9 +20,10 @@ pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Scree
     let format_line =
         |line: String| if screen.is_terminal() { screen.wrapped(&line) } else { line + "\n" };
     if let Some(failure) = result.failure() {
-        let explanation = reports::hint::explain(failure.violated(), &failure.headline());
-        text += &format_line(format!("failed: {}", explanation.facts));
-        text.extend(explanation.hint.map(|hint| format_line(format!("  look at: {hint}"))));
+        let facts = Failure { hint: None, ..failure.clone() }.headline();
+        text += &format_line(format!("failed: {facts}"));
+        let hint = reports::hint::for_failure(failure);
+        text.extend(hint.map(|hint| format_line(format!("  look at: {hint}"))));
     } else {
         text += &format_line("passed".to_owned());
     }
@@ -153,7 +154,7 @@ pub(super) fn compare_with_report(
     let reported = format!(
         "The report ({report_name}) contains this failure: {}: {}",
         expected.title(),
-        expected.message
+        expected.full_message()
     );
     let Some(failure) = result.failure() else {
         return (

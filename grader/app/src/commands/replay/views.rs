@@ -188,16 +188,17 @@ fn render_html_page(
 ) -> String {
     let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
     let pass_text = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
-    let outcome =
-        result.failure().map_or_else(|| pass_text.to_owned(), protocol::Failure::headline);
+    let outcome = result.failure().map_or_else(
+        || pass_text.to_owned(),
+        |failure| protocol::Failure { hint: None, ..failure.clone() }.headline(),
+    );
     // The first line of the failure text is skipped below, because `outcome` already contains it.
     let details = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
     let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));
-    let explanation =
-        reports::hint::explain(result.failure().and_then(protocol::Failure::violated), &outcome);
-    let hint = explanation.hint.map(|hint| format!("look at: {hint}")).into_iter();
+    let hint = result.failure().and_then(reports::hint::for_failure);
+    let hint = hint.map(|hint| format!("look at: {hint}")).into_iter();
     let details: Vec<String> = hint.chain(details.skip(1).cloned()).chain(warnings).collect();
     let passed = result.passed();
-    let run = html::Run { title, outcome: &explanation.facts, passed, replay, story: &details };
+    let run = html::Run { title, outcome: &outcome, passed, replay, story: &details };
     html::run(&run, &Timeline { risk, ..Timeline::of(trace) })
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use protocol::Failure;
 use protocol::cluster::Incarnation;
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Hint, Part};
 use raft_checkers::{Property, Violation};
 
 use super::{CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, UNSEEN_SNAPSHOT};
@@ -101,6 +101,6 @@ impl Group {
         let violation =
             Violation::new(property, String::new()).index(parse_json(note.field(2)).unwrap_or(0));
         let failure = self.checkers.failure(&violation.servers(server));
-        Some(Failure { message: Explanation::new(text, hint).into(), ..failure })
+        Some(Failure { message: text.into(), ..failure }.with_hint(hint))
     }
 }

@@ -9,6 +9,7 @@ use super::Explanation;
 use super::requests::{Requests, Server};
 use super::suspects::{ONE_SERVER, SHARD_NEVER_READY, STOPPED_GROUP, Suspect};
 use super::wording::Names;
+use crate::Diagnosis;
 use crate::event_log::{ClientCall, EventKind, EventLog};
 use crate::lanes::Lanes;
 use crate::participants::NodeId;
@@ -107,7 +108,7 @@ impl StuckClientSearch<'_> {
         );
         let from_ns = self.ns(tail[tail.len() - FOCUSED_REQUESTS].0);
         Some(Explanation {
-            lines: vec![headline.into(), repeats, result],
+            diagnosis: Diagnosis::new(headline, [repeats, result]),
             listed_start_events: vec![operation.start_event],
             log_focus: LogFocus::new(key, from_ns, self.ns(last_event)),
         })

@@ -80,7 +80,7 @@ impl<'a> Names<'a> {
 
     /// Returns the first line of an explanation. The line says what is wrong with the answer, and
     /// which code the student should inspect.
-    pub(super) fn headline(&self, cause: &Cause, operations: &[Operation<'_>]) -> String {
+    pub(super) fn headline(&self, cause: &Cause, operations: &[Operation<'_>]) -> Explanation {
         let wrong = &operations[cause.finding.wrong_operation];
         let write = cause.finding.write().map_or(wrong, |write| &operations[write]);
         let subject = if write.method == Method::Append { "an append" } else { "a put" };
@@ -128,7 +128,7 @@ impl<'a> Names<'a> {
                 "an answer is wrong: {call}, has a result that no order of the calls can produce"
             ),
         };
-        Explanation::new(sentence, cause.hint.clone()).into()
+        Explanation::new(sentence, cause.hint.clone())
     }
 
     /// Returns a phrase like `client 5's Put("k", "v"), answered by server 2 at 1.500 s`.

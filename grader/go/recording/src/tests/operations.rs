@@ -121,7 +121,7 @@ impl RecordingBuilder {
     }
 
     fn explanation(&self) -> String {
-        self.review_with_trace().0.explanation.join("\n")
+        self.review_with_trace().0.explanation.map_or_default(|found| found.lines.join("\n"))
     }
 
     #[track_caller]
@@ -159,8 +159,9 @@ fn lost_append_explanation_cites_the_operations_marked_in_the_trace() {
     .review_with_trace();
     let headline = "an append was lost: client 1's Append(\"k\", \"a\"), answered by server 0 at \
         0.403 s, is missing from the value that client 1's Get(\"k\") got from server 0 at 1.208 s";
-    assert!(review.explanation[0].starts_with(headline), "{:?}", review.explanation);
-    assert_eq!(review.explanation[2], "0.940 s to 1.208 s, client 1, server 0: Get(\"k\") = \"b\"");
+    let lines = review.explanation.expect("an explanation").lines;
+    assert!(lines[0].starts_with(headline), "{lines:?}");
+    assert_eq!(lines[2], "0.940 s to 1.208 s, client 1, server 0: Get(\"k\") = \"b\"");
     assert_eq!(review.log_focus, Some(LogFocus::new("k", 1 << 27, 9 << 27)));
     let blamed = trace.iter().filter(|line| line.code == TraceEvent::Blame.kind().code);
     assert_eq!(blamed.map(|line| line.data).collect::<Vec<_>>(), [0, 2]);

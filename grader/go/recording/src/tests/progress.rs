@@ -48,7 +48,10 @@ impl RecordingBuilder {
     }
 
     fn standstill(&self) -> String {
-        self.review_with_trace().0.standstill.map_or_default(|found| found.lines.join("\n"))
+        self.review_with_trace()
+            .0
+            .standstill
+            .map_or_default(|found| found.diagnosis.lines.join("\n"))
     }
 }
 
@@ -141,7 +144,12 @@ fn explanation_of_a_large_log_depends_on_whether_snapshots_were_taken() {
     tape.add_cluster(100, 1);
     let save = |tape: &mut RecordingBuilder, bytes: u64| {
         tape.begin(b'S', (110, 111), "Save", &[json!(bytes), json!(0)]);
-        tape.review_with_trace().0.largest_log.expect("a server has saved its state")
+        tape.review_with_trace()
+            .0
+            .largest_log
+            .expect("a server has saved its state")
+            .headline
+            .to_string()
     };
     assert!(save(&mut tape, 900).contains("900 bytes of Raft state, and its service never called"));
     tape.begin(b'X', (0, 110), "Snapshot", &[json!(5)]);

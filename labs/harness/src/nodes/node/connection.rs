@@ -33,10 +33,8 @@ fn wait_for_verdict(name: &str, mut receiver: Receiver<OutputReader>) -> Failure
             Ok(report) => report,
             Err(error) => return protocol_violation(name, &error.to_string()),
         };
-        for output in report.events {
-            if let Output::Verdict { kind, message, location, details } = output {
-                return outcome::runtime_failure(kind, message, location, details);
-            }
+        if let Some(failure) = report.events.into_iter().find_map(outcome::failure_from_node) {
+            return failure;
         }
     }
 }

@@ -95,8 +95,8 @@ impl Node {
                     busy.push(Busy { thread, at });
                 }
             }
-            Output::Verdict { kind, message, location, details } => {
-                world::end(outcome::runtime_failure(kind, message, location, details));
+            verdict @ Output::Verdict { .. } => {
+                world::end(outcome::failure_from_node(verdict).expect("the output is a verdict"));
             }
             // Nothing to do here. `Ends` only announces the verdict that follows, and
             // `Node::threads` reads the `Threads` output itself.

@@ -22,6 +22,7 @@ const MAX_FILE_NAMES: usize = 1000;
 impl TestJob<'_> {
     /// Returns a failure whose message is `symptom`, followed by the cause if it is known. The
     /// details describe each process and the unfinished calls.
+    #[track_caller]
     pub(crate) fn failure(&mut self, symptom: impl Into<String>) -> Failure {
         // Check the output only if the coordinator has reported that the job is done. Until then,
         // missing output is not a mistake.
@@ -32,6 +33,7 @@ impl TestJob<'_> {
 
     /// Like [`failure`](Self::failure), but the caller passes `comparison`, the differences between
     /// the job's final output and the expected output.
+    #[track_caller]
     pub(crate) fn output_failure(
         &mut self,
         symptom: &str,
@@ -45,6 +47,7 @@ impl TestJob<'_> {
 
     /// Returns a failure for an output file that is wrong before the job has ended. The message
     /// ends with the diagnosed cause. If no cause is found, the message ends with `fallback`.
+    #[track_caller]
     pub(crate) fn unfinished_file_failure(
         &mut self,
         symptom: &str,
@@ -74,6 +77,7 @@ impl TestJob<'_> {
     }
 
     /// Builds the failure, and makes all paths relative to the test's temporary folder.
+    #[track_caller]
     fn build_failure(
         &mut self,
         symptom: &str,
@@ -91,15 +95,16 @@ impl TestJob<'_> {
         details.extend(differences);
         details.extend(self.processes().filter_map(describe).filter(|text| text != symptom));
         details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
-        let message = if cause.is_empty() {
-            symptom.into()
+        let mut message = if cause.is_empty() {
+            Explanation::without_hint(symptom)
         } else {
-            Explanation::new(format!("{symptom}. {cause}"), Hint::at(parts)).into()
+            Explanation::new(format!("{symptom}. {cause}"), Hint::at(parts))
         };
         let folder = format!("{}/", self.folders.files.display());
         let strip_folder = |text: String| text.replace(&folder, "");
         let details = details.into_iter().map(strip_folder).collect();
-        Failure { details, ..self.ctx.failure(strip_folder(message)) }
+        message.facts = strip_folder(message.facts);
+        Failure { details, ..self.ctx.failure(message) }
     }
 
     /// Returns the time at which the coordinator exited successfully, if it did.

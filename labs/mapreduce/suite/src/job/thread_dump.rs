@@ -30,12 +30,14 @@ fn is_starved() -> bool {
 impl TestJob<'_> {
     /// Returns a liveness failure for an expected event that did not happen. The details show where
     /// the coordinator and the workers are blocked.
+    #[track_caller]
     pub(crate) fn timeout_failure(&mut self, message: impl Into<String>) -> Failure {
         self.timeout_failure_with(message, None)
     }
 
     /// Returns a liveness failure that shows where the job's processes are blocked. The failure
     /// also covers `extra_process`, which is not one of [`processes`](Self::processes).
+    #[track_caller]
     pub(super) fn timeout_failure_with(
         &mut self,
         message: impl Into<String>,

@@ -47,6 +47,7 @@ impl TestJob<'_> {
 
     /// Calls `check` repeatedly until it returns a value, and fails after `timeout` or as soon as
     /// all processes have exited. Unlike `wait_for`, this method does not check how processes exit.
+    #[track_caller]
     pub(crate) fn poll<T>(
         &mut self,
         expectation: &str,
@@ -76,6 +77,7 @@ impl TestJob<'_> {
     /// Waits until `process` exits with any status, and fails after `timeout`. The process must not
     /// be one of [`processes`](Self::processes). `description` identifies the process in the
     /// failure message.
+    #[track_caller]
     pub(crate) fn wait_for_exit(
         &mut self,
         process: &mut Process,

@@ -17,7 +17,10 @@ fn follower_that_accepts_a_command_is_not_reported_as_elected() {
     let mut cluster = replicated_cluster();
     let violation = cluster.0.check_accepted_command(2, position(3, 1), int_hash(3)).unwrap_err();
     let failure = cluster.0.failure(&violation);
-    assert!(failure.message.contains("Look at the function that starts agreement"), "{failure:?}");
+    assert!(
+        failure.full_message().contains("Look at the function that starts agreement"),
+        "{failure:?}"
+    );
     let events = failure.details.join("\n");
     assert!(events.contains("server 2 accepts a command at index 3"), "{events}");
     assert!(!events.contains("server 2 becomes the leader"), "{events}");

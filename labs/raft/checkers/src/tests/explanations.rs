@@ -4,6 +4,7 @@
 use super::*;
 use crate::refusals::WARNING_REFUSALS;
 use crate::terms::Terms;
+use protocol::hint::Explanation;
 
 #[test]
 fn violation_lists_the_acknowledgements_that_formed_the_majority() {
@@ -34,14 +35,14 @@ fn checker_reports_a_leader_that_ignores_a_reply_with_a_higher_term() {
     let expected = "server 0 still acts as the leader of term 1, although it received a reply with \
                     the higher term 3 from server 1 (§5.1). Look at how a server changes its \
                     term and role";
-    assert_eq!(cluster.0.ignores_a_later_term().as_deref(), Some(expected));
+    assert_eq!(cluster.0.ignores_a_later_term().unwrap().to_string(), expected);
 }
 
 const ALL_SERVERS: [ServerId; 3] = [0, 1, 2];
 
 #[track_caller]
-fn assert_explains(explanation: Option<String>, expected: &str) {
-    let actual = explanation.unwrap_or_default();
+fn assert_explains(explanation: Option<Explanation>, expected: &str) {
+    let actual = explanation.unwrap_or_default().to_string();
     assert!(actual.contains(expected), "{expected:?} is not in {actual:?}");
 }
 
@@ -248,7 +249,7 @@ fn checker_explains_why_a_command_was_not_applied() {
         Some((position(3, 1), Duration::ZERO));
     let rejections =
         "server 2 rejected 5 AppendEntries requests in a row from server 0, the leader of term 1";
-    assert!(explain(&cluster, 4, &[0, 1]).is_some_and(|reason| reason.ends_with(rejections)));
+    assert!(explain(&cluster, 4, &[0, 1]).is_some_and(|reason| reason.facts.ends_with(rejections)));
     cluster.0.set_time(Duration::from_mins(1));
     let reason = cluster.0.stuck_after_snapshot(&[2]);
     assert_explains(

@@ -60,7 +60,7 @@ fn error_for_entries_lost_after_a_snapshot_blames_install_snapshot() {
     let entries = append_request(1, 0, EMPTY_LOG, &[1, 1, 1], 2);
     cluster.deliver(2, &entries, true).unwrap();
     let lost = cluster.request_votes(2, 2, position(2, 1)).expect_err("it is wrong");
-    let message = cluster.0.failure(&lost).message;
+    let message = cluster.0.failure(&lost).full_message();
     let cause = "after server 0 sent server 2 an InstallSnapshot up to index 2 of term 1, ";
     assert!(message.starts_with(cause), "{message}");
     assert!(message.contains("Look at the InstallSnapshot handler"), "{message}");
@@ -75,7 +75,7 @@ fn snapshot_from_an_earlier_term_is_not_blamed_for_a_lost_entry() {
     let (request, _) = Request::read(INSTALL_SNAPSHOT, Encoded { bytes: &json, json: Some(&json) });
     cluster.0.begins(cluster.incarnation(2), &request);
     let lost = cluster.request_votes(2, 3, position(1, 1)).expect_err("it is wrong");
-    let message = cluster.0.failure(&lost).message;
+    let message = cluster.0.failure(&lost).full_message();
     assert!(!message.contains("InstallSnapshot"), "{message}");
 }
 
@@ -85,7 +85,7 @@ fn error_for_a_candidate_with_an_empty_log_mentions_snapshots() {
     cluster.0.takes_snapshots = true;
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     let lost = cluster.request_votes(2, 2, EMPTY_LOG).expect_err("it is wrong");
-    let message = cluster.0.failure(&lost).message;
+    let message = cluster.0.failure(&lost).full_message();
     assert!(message.contains("If a snapshot has replaced the whole log"), "{message}");
 }
 
@@ -114,7 +114,7 @@ fn hint_names_snapshots_only_for_an_entry_that_a_snapshot_can_have_shifted() {
         let terms = vec![1; log_end as usize];
         cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &terms, 2), true).unwrap();
         let lost = cluster.request_votes(2, 2, position(log_end - 1, 1)).expect_err("it is wrong");
-        let message = cluster.0.failure(&lost).message;
+        let message = cluster.0.failure(&lost).full_message();
         assert_eq!(message.contains("how a server takes a snapshot"), is_named, "{message}");
     }
 }

@@ -4,6 +4,7 @@ use labkit::Result;
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 use labrt::trace;
+use protocol::hint::Explanation;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, LogIndex, ServerId, Started, Term};
 use rand::RngExt;
@@ -89,20 +90,24 @@ impl Cluster {
         if committed.servers.len() >= min_servers {
             return Ok(committed.command);
         }
-        Err(self.ctx().overdue(format!(
-            "expected {} to apply the entry at index {index}. After {:.1} s, {}{}",
+        Err(self.ctx().overdue(self.unapplied_reason(index, &committed, since).prefixed(format!(
+            "expected {} to apply the entry at index {index}. After {:.1} s, {}",
             format_server_count(min_servers),
             start_time.elapsed().as_secs_f64(),
             committed.describe(&self.connected()),
-            self.unapplied_reason(index, &committed, since),
-        )))
+        ))))
     }
 
     /// Returns a suffix for a failure message that explains why the remaining servers have not
     /// applied `index`. The suffix is empty if the reason is unknown.
     ///
     /// `since` is the elapsed time of the run when the wait began.
-    fn unapplied_reason(&self, index: LogIndex, committed: &Committed, since: Duration) -> String {
+    fn unapplied_reason(
+        &self,
+        index: LogIndex,
+        committed: &Committed,
+        since: Duration,
+    ) -> Explanation {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
         reason_suffix(safety.with_checkers(|checkers| {
             checkers.why_unapplied(index, &connected, &committed.servers, since)
@@ -184,17 +189,16 @@ impl Cluster {
         let (servers, waited) =
             (format_server_count(min_servers), start_time.elapsed().as_secs_f64());
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
-        Err(self.ctx().overdue(
-            match safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&connected)) {
-                Some(cause) => format!(
-                    "expected {servers} to apply a new command within {waited:.1} s. Cause: {cause}"
-                ),
-                None => format!(
-                    "expected {servers} to apply command {command} within {waited:.1} s. {}",
-                    attempts.describe(self, since),
-                ),
-            },
-        ))
+        let stuck = safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&connected));
+        if let Some(cause) = stuck {
+            return Err(self.ctx().overdue(cause.prefixed(format!(
+                "expected {servers} to apply a new command within {waited:.1} s. Cause: "
+            ))));
+        }
+        let message = attempts.describe(self, since).prefixed(format!(
+            "expected {servers} to apply command {command} within {waited:.1} s. "
+        ));
+        Err(self.ctx().overdue(message).distinguished_by(attempts.last.is_some()))
     }
 
     /// Submits `command` to each connected server in turn, starting after `last_asked`, until a
@@ -313,7 +317,7 @@ impl Committed {
 impl Attempts {
     /// Describes the failed attempts for a failure message. `since` is the elapsed time of the run
     /// when the first attempt began.
-    fn describe(&self, cluster: &Cluster, since: Duration) -> String {
+    fn describe(&self, cluster: &Cluster, since: Duration) -> Explanation {
         let connected = cluster.connected();
         let Some(Attempt { server, started: Started { index, term }, committed }) = &self.last
         else {
@@ -322,19 +326,19 @@ impl Attempts {
             let winner = cluster.lab().observers.safety.latest_winner();
             let reason = match (cluster.no_leader_reason(since), winner) {
                 (reason, Some((server, term)))
-                    if reason.is_empty() && connected.contains(&server) =>
+                    if reason.facts.is_empty() && connected.contains(&server) =>
                 {
-                    format!(
+                    Explanation::without_hint(format!(
                         ". Even server {server}, which was elected leader in term {term}, did not \
                          accept the command"
-                    )
+                    ))
                 }
                 (reason, _) => reason,
             };
-            return format!(
-                "The test submitted the command to {}, but no server accepted it{reason}",
+            return reason.prefixed(format!(
+                "The test submitted the command to {}, but no server accepted it",
                 name_servers(&connected)
-            );
+            ));
         };
         let accepted = match self.accepted_count {
             1 => format!("Server {server} accepted the command"),
@@ -342,7 +346,8 @@ impl Attempts {
         };
         let reason = cluster.unapplied_reason(*index, committed, since);
         let description = committed.describe(&connected);
-        format!("{accepted} at index {index} in term {term}. So far, {description}{reason}")
+        reason
+            .prefixed(format!("{accepted} at index {index} in term {term}. So far, {description}"))
     }
 }
 

@@ -45,6 +45,7 @@ impl Cluster {
     /// Creates the failure for a test that expected a different entry at `index`. If the log has a
     /// blank entry at or before `index`, the failure reports that blank entry as the cause.
     #[doc(hidden)]
+    #[track_caller]
     pub fn wrong_index_failure(&self, index: LogIndex, message: String) -> Failure {
         let (safety, failure) = (&self.lab().observers.safety, self.ctx().failure(message));
         let applied = self.applied_blank_indices().into_iter().find(|blank| *blank <= index);

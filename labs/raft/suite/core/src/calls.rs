@@ -97,6 +97,7 @@ impl Cluster {
         result
     }
 
+    #[track_caller]
     fn fail(&self, message: String) -> ! {
         self.ctx().fail(self.ctx().failure(message))
     }

@@ -12,6 +12,7 @@ use labkit::cluster::{ClusterEvent, Incarnation, Objects, Observer, ServerId, To
 use labkit::{Context, PropertyCheck};
 use labrpc::Answer;
 use labrpc::tap::{HandleTap, SendTap};
+use protocol::hint::Explanation;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, REQUEST_VOTE, SERVICE, Update};
 use raft_checkers::{Checkers, Property};
 
@@ -95,7 +96,7 @@ impl RaftCheckers {
     /// Describes the InstallSnapshot request that prevents a follower from catching up, or returns
     /// `None` if there is no such request. A stuck follower can explain why a client's call does
     /// not return.
-    pub fn stuck_after_snapshot(&self) -> Option<String> {
+    pub fn stuck_after_snapshot(&self) -> Option<Explanation> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
         self.observers.safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&servers))
     }

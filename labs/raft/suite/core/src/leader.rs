@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use labkit::Result;
 use labrt::thread;
 use labrt::time::{Duration, Instant};
+use protocol::hint::Explanation;
 use raft_api::{ServerId, Term};
 use rand::RngExt;
 
@@ -45,13 +46,12 @@ impl Cluster {
             [server] => format!("server {server} to become the leader"),
             servers => format!("a leader among {}", name_servers(servers)),
         };
-        Err(self.ctx().overdue(format!(
+        Err(self.ctx().overdue(self.no_leader_reason(since).prefixed(format!(
             "expected {expected}, but no connected server claimed to be the leader in {tries} \
-             checks over {:.1} s ({}){}",
+             checks over {:.1} s ({})",
             start_time.elapsed().as_secs_f64(),
             format_terms(&statuses),
-            self.no_leader_reason(since),
-        )))
+        ))))
     }
 
     /// Checks every `poll_interval` for a connected server that leads a term after `term`. Returns
@@ -82,7 +82,7 @@ impl Cluster {
     ///
     /// `since` is the elapsed time of the run when the wait for a leader began.
     #[doc(hidden)]
-    pub fn no_leader_reason(&self, since: Duration) -> String {
+    pub fn no_leader_reason(&self, since: Duration) -> Explanation {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
         reason_suffix(safety.with_checkers(|checkers| checkers.why_nobody_leads(&connected, since)))
     }
@@ -91,7 +91,7 @@ impl Cluster {
     /// election, such as ". Hint: server 1 started an election …". The suffix is empty if the
     /// reason is unknown.
     #[doc(hidden)]
-    pub fn leader_change_reason(&self) -> String {
+    pub fn leader_change_reason(&self) -> Explanation {
         let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
         reason_suffix(
             leader.and_then(|leader| self.lab().observers.safety.explain_candidacy(leader)),
@@ -105,12 +105,11 @@ impl Cluster {
             return Ok(());
         }
         let reason = self.lab().observers.safety.explain_candidacy(current);
-        Err(self.ctx().overdue(format!(
+        Err(self.ctx().overdue(reason_suffix(reason).prefixed(format!(
             "expected server {leader} to remain the leader, but server {current} is now the leader \
-             ({}){}",
+             ({})",
             format_terms(&self.connected_statuses()),
-            reason_suffix(reason),
-        )))
+        ))))
     }
 
     /// Checks that all connected servers are in the same term, and returns that term.
@@ -130,12 +129,14 @@ impl Cluster {
         let statuses = self.connected_statuses();
         match statuses.iter().find(|status| status.is_leader) {
             None => Ok(()),
-            Some(ServerStatus { server, term, .. }) => Err(self.ctx().overdue(format!(
-                "expected no leader, because {} cannot reach a majority. But server {server} \
-                 claims to be the leader of term {term}{}",
-                name_servers(&self.connected()),
-                reason_suffix(self.lab().observers.safety.describe_leader_silence(*term)),
-            ))),
+            Some(ServerStatus { server, term, .. }) => {
+                let silence = self.lab().observers.safety.describe_leader_silence(*term);
+                Err(self.ctx().overdue(reason_suffix(silence).prefixed(format!(
+                    "expected no leader, because {} cannot reach a majority. But server {server} \
+                     claims to be the leader of term {term}",
+                    name_servers(&self.connected()),
+                ))))
+            }
         }
     }
 
@@ -180,9 +181,9 @@ impl Cluster {
 }
 
 /// Formats `reason` as a suffix for a failure message, such as ". Hint: 3 elections were held, but
-/// no candidate won". Returns an empty string for `None`.
-pub(super) fn reason_suffix(reason: Option<String>) -> String {
-    reason.map_or_else(String::new, |reason| format!(". Hint: {reason}"))
+/// no candidate won". Returns an empty explanation for `None`.
+pub(super) fn reason_suffix(reason: Option<Explanation>) -> Explanation {
+    reason.map_or_default(|reason| reason.prefixed(". Hint: "))
 }
 
 /// Formats the term of each server, such as "server 0 is in term 7, server 2 is in term 8".

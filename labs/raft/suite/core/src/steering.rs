@@ -91,13 +91,12 @@ impl Cluster {
     pub fn leader_after(&self, term: Term) -> Result<ServerId> {
         let since = labrt::world::elapsed();
         self.wait_for_new_leader(term, SLOW_ELECTION_DEADLINE, SHORT_WAIT).ok_or_else(|| {
-            self.ctx().overdue(format!(
+            self.ctx().overdue(self.no_leader_reason(since).prefixed(format!(
                 "expected {} to elect a leader in a term later than {term}, but no such leader was \
-                 elected within {} s{}",
+                 elected within {} s",
                 name_servers(&self.connected()),
                 SLOW_ELECTION_DEADLINE.as_secs(),
-                self.no_leader_reason(since),
-            ))
+            )))
         })
     }
 

@@ -89,12 +89,11 @@ fn agree_in_majority(cluster: &Cluster, minority_servers: &[ServerId], term: Ter
             return Ok(());
         }
     }
-    Err(cluster.ctx().overdue(format!(
+    Err(cluster.ctx().overdue(cluster.no_leader_reason(since).prefixed(format!(
         "expected the three servers in the majority partition (of five servers in total) to commit \
-         three commands within {} s{}",
+         three commands within {} s",
         (10 * election_time()).as_secs_f64(),
-        cluster.no_leader_reason(since)
-    )))
+    ))))
 }
 
 /// The steps of [`no_majority`].

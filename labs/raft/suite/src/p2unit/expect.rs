@@ -11,6 +11,7 @@ use super::recorded::RecordedServer;
 use super::rules::CheckedPart;
 
 /// Checks that `actual` equals `expected`. `label` is the name of the value in the failure message.
+#[track_caller]
 pub(super) fn equal<T: PartialEq + Describe>(
     server: &RecordedServer,
     subject: CheckedPart,

@@ -39,6 +39,7 @@ impl RecordedServer {
 
     /// Returns a failure if `is_ok` is false. `subject` selects the rule that the failure quotes,
     /// and `message` describes the expected and the actual value.
+    #[track_caller]
     pub(super) fn check(
         &self,
         is_ok: bool,
@@ -53,7 +54,8 @@ impl RecordedServer {
         let mut context = vec![format!("rule   {}", rule_text(function, subject))];
         context.extend(context_lines(&self.initial_state, &self.calls.lock()));
         self.ctx.set_context(context);
-        Err(Failure::check(format!("after `{}`, {}", function.name(), message())))
+        let failure = Failure::check(format!("after `{}`, {}", function.name(), message()));
+        Err(failure.distinguished_by((function as u8, subject as u8)))
     }
 
     /// Records a call that is about to be made, so that the call is reported even if the server

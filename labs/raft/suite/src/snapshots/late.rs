@@ -198,7 +198,7 @@ fn conflicting_log_round(cluster: &Cluster, round: u32, extra_lag: usize) -> Res
     if let Some(conflict) =
         safety.with_checkers(|checkers| checkers.describe_kept_conflict(old_leader))
     {
-        return Err(cluster.ctx().failure(String::from(conflict)));
+        return Err(cluster.ctx().failure(conflict));
     }
 
     cluster.step(4);

@@ -30,6 +30,7 @@ use labkit::cluster::Incarnation;
 use labkit::{Context, Failure, FailureKind, PropertyCheck};
 use labrt::time::Duration;
 use labrt::{thread, world};
+use protocol::hint::Explanation;
 use raft_api::{APPEND_ENTRIES, LogIndex, ServerId, Started, Term};
 
 use super::leader::reason_suffix;
@@ -261,14 +262,13 @@ impl DemandChecker {
             // a warning, and the run then continues.
             [deadline_result, update(&mut state, now)]
         };
-        for mut finding in results.into_iter().filter_map(Result::err) {
+        for finding in results.into_iter().filter_map(Result::err) {
             let reason = match finding.property {
                 Some(new_leader::PROPERTY) => self.safety.describe_failed_elections(),
                 Some(heartbeats::PROPERTY) => self.safety.describe_ignored_term(),
                 _ => None,
             };
-            finding.message += &reason_suffix(reason);
-            finding.report(&self.ctx);
+            finding.report(&self.ctx, reason);
         }
     }
 }
@@ -434,11 +434,12 @@ impl Finding {
         Self { severity, kind: FailureKind::Check, property, message }
     }
 
-    fn report(self, ctx: &Context) {
+    fn report(self, ctx: &Context, reason: Option<Explanation>) {
         let Self { severity, kind, property, message } = self;
+        let message = reason_suffix(reason).prefixed(message);
         match severity {
             Severity::Warning if kind == FailureKind::Liveness => ctx.warn_overdue(message),
-            Severity::Warning => ctx.warn(message),
+            Severity::Warning => ctx.warn(message.to_string()),
             Severity::Failure => {
                 let failure = match kind {
                     FailureKind::Liveness => ctx.overdue(message),

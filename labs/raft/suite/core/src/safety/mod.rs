@@ -11,6 +11,7 @@ use labkit::bookkeeping::Lock;
 use labkit::cluster::Incarnation;
 use labkit::{Context, PropertyCheck};
 use labrt::{stall, world};
+use protocol::hint::Explanation;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, Compacted, LogIndex, Role, ServerId, Term};
 pub use raft_checkers::Property;
@@ -142,7 +143,7 @@ impl Safety {
 
     /// Explains why `server`, the current leader, started its election. Returns `None` if the
     /// reason is unknown.
-    pub(super) fn explain_candidacy(&self, server: ServerId) -> Option<String> {
+    pub(super) fn explain_candidacy(&self, server: ServerId) -> Option<Explanation> {
         self.lock().why_it_stood(server)
     }
 
@@ -150,18 +151,18 @@ impl Safety {
     /// the server's log contained the request's `prev` entry. Returns `None` if no such server is
     /// known.
     #[doc(hidden)]
-    pub fn describe_refused_leader(&self) -> Option<String> {
+    pub fn describe_refused_leader(&self) -> Option<Explanation> {
         self.lock().refused_leader(0)
     }
 
     /// Describes how long the leader of `term` has sent no AppendEntries. Returns `None` unless the
     /// silence is unusually long.
-    pub(super) fn describe_leader_silence(&self, term: Term) -> Option<String> {
+    pub(super) fn describe_leader_silence(&self, term: Term) -> Option<Explanation> {
         self.lock().silence_of_leader(term)
     }
 
     /// Describes the outcome of the elections that were held since the last successful election.
-    pub(super) fn describe_failed_elections(&self) -> Option<String> {
+    pub(super) fn describe_failed_elections(&self) -> Option<Explanation> {
         self.lock().elections_since_the_last_leader()
     }
 
@@ -173,7 +174,7 @@ impl Safety {
 
     /// Describes the current leader if it has received a later term in a reply but keeps leading.
     /// Otherwise returns `None`.
-    pub(super) fn describe_ignored_term(&self) -> Option<String> {
+    pub(super) fn describe_ignored_term(&self) -> Option<Explanation> {
         self.lock().ignores_a_later_term()
     }
 
