@@ -99,7 +99,7 @@ fn test_cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [Strin
         median_cell(test.commits),
         test.failures.len().to_string(),
         failure.map_or_else(String::new, |failure| {
-            let mut lines = vec![format!("{}: {}", failure.title(), failure.message)];
+            let mut lines = vec![format!("{}: {}", failure.title(), failure.full_message())];
             if test.id == BUILD_TEST {
                 lines.extend_from_slice(&failure.details);
             }

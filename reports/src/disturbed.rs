@@ -17,7 +17,8 @@ pub fn undetermined(failure: &Failure) -> Failure {
         failure.message
     ));
     let details = failure.details.clone();
-    Failure { details, ..Failure::new(FailureKind::Undetermined, message) }
+    let (hint, key) = (failure.hint.clone(), failure.key);
+    Failure { details, hint, key, ..Failure::new(FailureKind::Undetermined, message) }
 }
 
 impl Report {

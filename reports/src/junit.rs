@@ -169,7 +169,7 @@ fn rerun(suite: &SuiteReport, test: &TestReport, failure: &FailureGroup) -> Elem
         _ if is_error(failure) => "rerunError",
         _ => "rerunFailure",
     };
-    let Explanation { facts, hint, .. } = failure.explanation();
+    let Explanation { facts, hint } = failure.explanation();
     let message = plain_text::sanitize_and_truncate(&facts, MAX_MESSAGE_CHARS);
     let lines: Vec<String> = failure
         .location

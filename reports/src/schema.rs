@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use snapbox::data::DataFormat;
 use snapbox::{Data, assert_data_eq};
 
-pub(crate) use self::remote::{Failure, Limits, Names, Policy};
+pub(crate) use self::remote::{Failure, Limits, Names, Policy, StoredHint};
 use crate::{audit, class, compare, exploration, model};
 
 /// Regular expression for the serialized form of the scoring rule for flaky tests.

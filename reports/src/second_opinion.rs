@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::groups::shape;
+use crate::groups::Key;
 use crate::interval::Rate;
 use crate::model::{Report, TestReport, Totals};
 use crate::plain_text::sanitize_line;
@@ -91,10 +91,9 @@ impl TestReport {
     }
 
     /// Returns a key for the test's first listed failure, or `None` if the test has no failures.
-    /// Two tests have the same key if these failures differ only in the numbers in their messages.
-    pub fn failure_key(&self) -> Option<String> {
-        let failure = self.failures.first()?;
-        Some(format!("{:?} {:?} {}", failure.kind, failure.location, shape(&failure.message)))
+    /// Two tests have the same key if these failures would be in the same group.
+    pub fn failure_key(&self) -> Option<Key> {
+        Some(Key::of(&self.failures.first()?.as_failure()))
     }
 
     /// Describes the result of the test's real-clock reruns and second attempts. Returns `None` if

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::detection::Detection;
 use super::explored::Explored;
+use crate::model::FailureGroup;
 use crate::model::{Report, TestReport};
 use crate::verdict::TestVerdict;
 
@@ -173,7 +174,7 @@ impl Bug {
             .map(|test| TestDetection {
                 test: test.id.clone(),
                 detection: Detection::of([test]),
-                message: test.failures.first().map(|failure| failure.message.clone()),
+                message: test.failures.first().map(FailureGroup::full_message),
             })
             .collect();
         let status = status_from_suites(&about, count, together, intended);

@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::model::FailureGroup;
 use crate::model::Report;
 use crate::verdict::TestVerdict;
 
@@ -119,7 +120,7 @@ impl Variant {
                     test: test.id.clone(),
                     runs: test.runs,
                     failed: test.failed,
-                    message: failure.map_or_else(String::new, |failure| failure.message.clone()),
+                    message: failure.map_or_default(FailureGroup::full_message),
                     seed: failure.and_then(|failure| failure.seeds.first().copied()),
                 }
             })

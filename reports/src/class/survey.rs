@@ -50,7 +50,7 @@ pub struct Affected {
 /// The key that groups the failures of different submissions. It consists of the failure's kind,
 /// the violated property and the normalized message. The message is empty if a property is set.
 /// Source locations are omitted, because they cannot be compared between submissions.
-type FailureKey = (FailureKind, Option<Box<str>>, String);
+type FailureKey = (FailureKind, Option<Box<str>>, Option<protocol::FailureKey>);
 
 impl Survey {
     /// Builds the survey by reading the reports of `class` one at a time. `report` loads the report
@@ -71,14 +71,14 @@ impl Survey {
                 add_affected(&mut tests, test.id.clone(), (&test.id, &test.description), entry);
                 for failure in test.failures.iter().filter(|group| !group.kind.says_nothing()) {
                     let entry = Affected { row, test: test.id.clone(), failed: failure.runs };
+                    let message = failure.full_message();
                     let common = add_affected(
                         &mut failures,
                         failure_key(failure),
-                        (&failure.title(), &failure.message),
+                        (&failure.title(), &message),
                         entry,
                     );
-                    if failure.property.is_none() && shape(&common.note) != shape(&failure.message)
-                    {
+                    if failure.property.is_none() && shape(&common.note) != shape(&message) {
                         common.note.truncate(expected_part(&common.note).len());
                     }
                 }
@@ -97,12 +97,7 @@ fn is_failed(test: &TestReport) -> bool {
 }
 
 fn failure_key(failure: &FailureGroup) -> FailureKey {
-    let message = match failure.property {
-        Some(_) => String::new(),
-        None if failure.kind == FailureKind::Check => shape(expected_part(&failure.message)),
-        None => shape(&failure.message),
-    };
-    (failure.kind, failure.property.clone(), message)
+    (failure.kind, failure.property.clone(), failure.property.is_none().then_some(failure.key))
 }
 
 /// Returns the part of a failed check's message before the first semicolon or full stop, which

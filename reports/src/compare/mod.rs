@@ -20,7 +20,7 @@ mod terminal;
 
 use std::collections::BTreeMap;
 
-use protocol::{Clock, Failure, Isolation, cut};
+use protocol::{Clock, Isolation, cut};
 use serde::{Deserialize, Serialize};
 
 use crate::groups::Key;
@@ -374,7 +374,7 @@ fn compare_time_limits(before: &Report, after: &Report) -> Vec<Compared> {
 
 /// Describes each failure that occurs in `new_test` but not in `old_test`.
 ///
-/// Two versions of the grader may word the same failure differently. Unless `is_same_version`,
+/// Two versions of the grader may give the same check different keys. Unless `is_same_version`,
 /// failures are therefore compared only by their kind and property.
 fn new_failures(
     old_test: &TestReport,
@@ -382,15 +382,12 @@ fn new_failures(
     is_same_version: bool,
 ) -> Vec<String> {
     let failure_key = |failure: &FailureGroup| {
-        if is_same_version {
-            return Key::of(&failure.as_failure());
-        }
-        let property = failure.property.clone();
-        Key::of(&Failure { property, ..Failure::new(failure.kind, "") })
+        let failure = failure.as_failure();
+        if is_same_version { Key::of(&failure) } else { Key::of_kind(&failure) }
     };
     let old_keys: Vec<Key> = old_test.failures.iter().map(failure_key).collect();
     let new = new_test.failures.iter().filter(|failure| !old_keys.contains(&failure_key(failure)));
-    new.map(|failure| format!("{}: {}", failure.title(), cut(&failure.message))).collect()
+    new.map(|failure| format!("{}: {}", failure.title(), cut(&failure.full_message()))).collect()
 }
 
 /// Updates the `change` field of each test whose failure rate changed significantly.

@@ -1,7 +1,7 @@
 //! The types that store the results of one test in a report: its verdict, costs and failures.
 
-use protocol::hint::Explanation;
-use protocol::{Failure, FailureKind, Limits, TestInfo};
+use protocol::hint::{Explanation, Hint};
+use protocol::{Failure, FailureKey, FailureKind, Limits, TestInfo};
 use serde::{Deserialize, Serialize};
 
 use super::Seed;
@@ -374,10 +374,10 @@ impl From<(String, u64)> for Warning {
 
 /// A group of runs that failed in the same way.
 ///
-/// Two failures are the same if they have the same kind, property and source location, and their
-/// messages differ only in numbers. The location and the message are ignored for a liveness
-/// failure, and for a failure that specifies a property. The detailed fields describe the first run
-/// of the group.
+/// Two failures are the same if they have the same kind, property, source location and `key`, and
+/// their hints name the same parts. A panic is identified by its location alone. Only the kind and
+/// the property count for a liveness failure, and for a failure that specifies a property. The
+/// detailed fields describe the first run of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailureGroup {
@@ -402,6 +402,19 @@ pub struct FailureGroup {
     /// Additional lines of text that explain the failure.
     #[cfg_attr(test, schemars(length(max = 200)))]
     pub details: Vec<String>,
+    /// The code that probably causes the failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "crate::schema::StoredHint"))]
+    pub hint: Option<Box<Hint>>,
+    /// The hint with which the first of the `details` ends, if that line is a diagnosis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "crate::schema::StoredHint"))]
+    pub detail_hint: Option<Box<Hint>>,
+    /// Identifies the check that created the failure. The number is comparable only between runs
+    /// with the same version of `grader` and of the tests.
+    #[serde(default, skip_serializing_if = "FailureKey::is_missing")]
+    #[cfg_attr(test, schemars(with = "u32"))]
+    pub key: FailureKey,
     /// Number of runs that had this failure.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
@@ -454,13 +467,21 @@ impl FailureGroup {
 
     /// Returns the facts and the hint of the failure.
     pub(crate) fn explanation(&self) -> Explanation {
-        crate::hint::explain(self.property.as_deref(), &self.message)
+        let hint = crate::hint::for_failure(&self.as_failure());
+        Explanation { facts: self.message.clone(), hint }
+    }
+
+    /// Returns the message, followed by the hint as a sentence.
+    pub fn full_message(&self) -> String {
+        self.as_failure().full_message()
     }
 
     /// Converts the group back to the `Failure` that its first run reported.
     pub fn as_failure(&self) -> Failure {
-        let Self { kind, message, property, step, location, details, .. } = self.clone();
-        Failure { kind, message, property, step, location, details }
+        let Self {
+            kind, message, property, step, location, details, hint, detail_hint, key, ..
+        } = self.clone();
+        Failure { kind, message, property, step, location, details, hint, detail_hint, key }
     }
 }
 

@@ -11,8 +11,9 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::marker::PhantomData;
 
-use protocol::FailureKind;
+use protocol::hint::Hint;
 use protocol::limits::{self, Field};
+use protocol::{FailureKey, FailureKind};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -103,4 +104,30 @@ pub(crate) struct Failure {
     /// The events that led to the failure.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     details: Vec<String>,
+    /// The code that probably causes the failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StoredHint")]
+    hint: Option<Box<Hint>>,
+    /// The hint with which the first of the `details` ends, if that line is a diagnosis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StoredHint")]
+    detail_hint: Option<Box<Hint>>,
+    /// Identifies the check that created the failure. The number is comparable only between runs
+    /// with the same version of `grader` and of the tests.
+    #[serde(default, skip_serializing_if = "FailureKey::is_missing")]
+    #[schemars(with = "u32")]
+    key: FailureKey,
+}
+
+/// The parts of a solution that may cause a failure, with advice on what to check there.
+#[derive(JsonSchema)]
+#[schemars(rename = "Hint")]
+pub(crate) struct StoredHint {
+    /// The whole hint, as the end of a sentence that begins with "Look at".
+    text: String,
+    /// The names of up to three parts, such as `election-timer`, with the most likely part first.
+    /// The list is empty if a course or a release before 2.0 wrote the hint.
+    parts: Vec<String>,
+    /// The words that follow the parts in `text`. May be empty.
+    advice: String,
 }

@@ -175,7 +175,7 @@ impl FailureCause<'_> {
 /// Prints the failure's kind and message in at most `max_lines` lines.
 fn print_headline(page: &mut Page, failure: &FailureGroup, max_lines: usize) {
     let width = page.width - INDENT;
-    let facts = Failure { message: failure.explanation().facts, ..failure.as_failure() };
+    let facts = Failure { hint: None, ..failure.as_failure() };
     let mut text = facts.headline();
     if max_lines < usize::MAX {
         // Shorten very long words, because a course's test code may quote a command with thousands

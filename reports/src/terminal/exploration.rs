@@ -49,9 +49,8 @@ fn print_violation(
         ),
     };
     page.line(&format!("{number}. {headline} ({frequency})"));
-    let explanation = hint::explain(case.failure.violated(), &case.failure.message);
-    page.wrapped(INDENT, &explanation.facts);
-    if let Some(hint) = explanation.hint {
+    page.wrapped(INDENT, &case.failure.message);
+    if let Some(hint) = hint::for_failure(&case.failure) {
         page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), &hint.to_string());
     }
     if let Some(location) = &case.failure.location {

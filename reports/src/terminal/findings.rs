@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
-use protocol::hint::Explanation;
 
 use super::Page;
 use super::brevity::Brevity;
@@ -142,7 +141,7 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     let indent = number.len();
     let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
     page.line(&format!("{number}{title}{frequency}"));
-    page.wrapped(indent, &failure.explanation().facts);
+    page.wrapped(indent, &failure.message);
     print_context(page, indent, failure, Brevity::unlimited(1));
     page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
     page.labelled_verbatim(indent, "files", TextStyle::Plain, failure.folder.as_deref());
@@ -211,8 +210,7 @@ pub(super) fn print_details(
 ) {
     // If the failure has a log filter, its first detail line may explain the operations that the
     // filtered log shows. Print that line even if `max_lines` is 0.
-    let is_explained = failure.log_filter.is_some()
-        && failure.details.first().is_some_and(|detail| Explanation::parse(detail).hint.is_some());
+    let is_explained = failure.log_filter.is_some() && failure.detail_hint.is_some();
     if max_lines == 0 && !is_explained {
         return;
     }

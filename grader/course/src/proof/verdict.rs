@@ -129,7 +129,7 @@ fn describe_failure(test: &TestReport) -> String {
     };
     let runs = plural(test.runs + test.errors, "run");
     let mut text =
-        format!("{} failed in {} of {runs}: {}\n", test.id, failure.runs, failure.message);
+        format!("{} failed in {} of {runs}: {}\n", test.id, failure.runs, failure.full_message());
     for (label, value) in [("step", &failure.step), ("at", &failure.location)] {
         if let Some(value) = value {
             // Writing to a string cannot fail.
