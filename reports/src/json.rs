@@ -103,7 +103,8 @@ impl Report {
             }
         }
         harmless::clean_json(&mut json, &PATH_FIELDS);
-        let report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
+        let mut report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
+        crate::legacy::failures::convert_report(&mut report);
         let inconsistency = report.tests().find_map(find_inconsistency);
         inconsistency.map_or(Ok(report), |reason| Err(file.invalid(reason)))
     }

@@ -4,6 +4,8 @@
 //! The strings in this module are the messages that releases up to 1.1 wrote. They must not change
 //! when the current messages change.
 
+pub(crate) mod failures;
+
 use std::collections::BTreeSet;
 
 use protocol::{FailureKind, RunOutcome, harmless};

@@ -119,6 +119,7 @@ impl Line {
             }?;
         if let Self::Run(run) = &mut line {
             crate::legacy::infer_disturbed(run);
+            crate::legacy::failures::convert_run(run);
         }
         Ok(line)
     }
