@@ -5,6 +5,7 @@
 //! in this module and in its submodules are therefore the messages of earlier releases. They must
 //! not change when today's messages change.
 
+mod failures;
 mod notes;
 mod warnings;
 
@@ -20,6 +21,7 @@ const DISTURBED_PREFIX: &str = "the machine may have disturbed the run: ";
 /// Converts a report that was read from a file, or that was merged from part files.
 pub(crate) fn upgrade_report(report: &mut Report) {
     notes::add_subjects(report);
+    failures::convert_report(report);
     if report.tool.version.starts_with("0.") || report.tool.version.starts_with("1.") {
         let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
         tests.flat_map(|test| &mut test.warnings).for_each(warnings::add_kind);
@@ -39,6 +41,7 @@ pub(crate) fn upgrade_run(run: &mut RunOutcome) {
     run.is_disturbed |= run.failure.as_ref().is_some_and(|failure| {
         failure.kind == FailureKind::Undetermined && failure.message.starts_with(DISTURBED_PREFIX)
     });
+    failures::convert_run(run);
 }
 
 /// Converts a timeline. The first releases did not store the topics of log messages.

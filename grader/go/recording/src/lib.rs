@@ -37,6 +37,7 @@
 //! | `budget` | limits the total memory of the checks |
 //! | `played` | collects the history of an exploration scenario |
 //! | `operations` | explains a wrong answer of a key/value store |
+//! | `diagnosis` | adds an explanation to the failure of a course's test |
 //! | `standstill` | finds the last change in a run whose clients make no progress |
 //! | `exit` | describes how a process has ended |
 //! | `event_log` | collects the events for the trace |
@@ -55,6 +56,7 @@ mod budget;
 mod claim;
 mod connectivity;
 mod deliveries;
+mod diagnosis;
 mod dialect;
 mod event_log;
 mod exit;
@@ -88,6 +90,7 @@ use std::io::{self, BufRead, Write};
 use std::rc::Rc;
 
 use activity::Activity;
+pub use diagnosis::Diagnosis;
 pub use dialect::Dialect;
 use event_log::EventLog;
 use groups::Groups;
@@ -126,16 +129,16 @@ pub struct Review {
     /// The state of the Raft clusters at the end of the run, which is used to diagnose a failed
     /// test.
     pub stalls: Stalls,
-    /// Lines that explain a wrong or missing answer of a key/value store. The list is empty if no
-    /// trace was requested, or if the recording shows no wrong or missing answer.
-    pub explanation: Vec<String>,
+    /// The explanation of a wrong or missing answer of a key/value store. `None` if no trace was
+    /// requested, or if the recording shows no wrong or missing answer.
+    pub explanation: Option<Diagnosis>,
     /// The part of the log that contains the operations in `explanation`.
     pub log_focus: Option<LogFocus>,
     /// The last change in the run, if the clients made no progress afterwards. `None` if no trace
-    /// was requested, or if `explanation` is not empty.
+    /// was requested, or if there is an `explanation`.
     pub standstill: Option<Standstill>,
     /// A line about the server with the largest Raft state, for a test that rejects that size.
-    pub largest_log: Option<String>,
+    pub largest_log: Option<Diagnosis>,
     /// The history and statistics of the exploration scenario, if the run executed a scenario.
     pub played: Played,
     /// The naming and numbering conventions that were used to parse the run's Raft messages.
@@ -307,7 +310,8 @@ pub fn review(
         text.extend(["; ", first_term::TERM_SHIFT_NOTE]);
     }
     if let Some(explanation) = explanation {
-        (review.explanation, review.log_focus) = (explanation.lines, Some(explanation.log_focus));
+        (review.explanation, review.log_focus) =
+            (Some(explanation.diagnosis), Some(explanation.log_focus));
     }
     Ok(Review { played: run.played, dialect, standstill, ..review })
 }
