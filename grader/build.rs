@@ -9,9 +9,6 @@ mod pack;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-// This unused dependency gives `toml` the same features in build scripts as in the command, which
-// links `toml_edit`. Cargo then compiles `toml` only once.
-use toml_edit as _;
 use xxhash_rust::xxh3::xxh3_64;
 
 fn main() -> io::Result<()> {
