@@ -15,7 +15,7 @@ pub struct Warning {
 
 /// What a warning is about. One mistake causes warnings of the same kind, even if their messages
 /// name different servers, threads and numbers.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WarningKind {
     /// A Raft server departed from the rule in Figure 2 of the paper that has this name.

@@ -227,7 +227,10 @@ fn is_replaced(result: &RunResult) -> bool {
 fn warning_as_failure(result: &RunResult) -> Option<Failure> {
     let record = result.record.as_ref().filter(|_| result.ending == Ending::Passed)?;
     let warning = record.warnings.first()?;
-    let key = protocol::FailureKey::from_text(warning);
+    let key = match &warning.kind {
+        Some(kind) => protocol::FailureKey::default().with(kind),
+        None => protocol::FailureKey::from_text(&warning.message),
+    };
     Some(Failure { key, ..Failure::new(FailureKind::Check, format!("warning: {warning}")) })
 }
 
