@@ -30,7 +30,7 @@ const MISSING_ASSIGNMENT: &str =
     "the assignment's details are required to write a Classroom 50 result";
 
 /// Name and version of the result schema of Classroom 50.
-pub const SCHEMA: &str = "classroom50/result/v1";
+pub(crate) const SCHEMA: &str = "classroom50/result/v1";
 
 /// Maximum number of characters in the output text of one test.
 const MAX_TEXT_CHARS: usize = 8_000;

@@ -11,7 +11,7 @@ use crate::verdict::TestVerdict;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuiteCounts {
     /// ID of the suite.
-    pub suite: String,
+    pub(crate) suite: String,
     /// The counts of each selected test of the suite.
     pub tests: Vec<TestCounts>,
 }
@@ -85,7 +85,7 @@ impl TestCounts {
     }
 
     /// Returns the number of runs that passed.
-    pub fn passed(&self) -> u64 {
+    pub(crate) fn passed(&self) -> u64 {
         self.runs.saturating_sub(self.failed)
     }
 }

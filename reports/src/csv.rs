@@ -6,7 +6,7 @@ use crate::plain_text::{describe_session_failures, sanitize_and_truncate};
 use crate::stand_in::BUILD_TEST;
 
 /// The output format that the flag `--csv` selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "csv",
     help: "Write CSV for a spreadsheet, with one row per test",
     render: |report, _| render(report),

@@ -247,7 +247,7 @@ impl Violation {
 
 impl FailedRun {
     /// Returns a short title for the failure, such as "liveness violated: no progress".
-    pub fn headline(&self) -> String {
+    pub(crate) fn headline(&self) -> String {
         let Failure { kind, property, .. } = &self.failure;
         match (kind, property) {
             (FailureKind::Safety, Some(property)) => format!("safety violated: {property}"),

@@ -31,7 +31,7 @@ use crate::outcome::{RunEffect, RunOutcome};
 pub const GROUP_CAP: usize = 50;
 
 /// Maximum number of seeds that are stored for one failure group.
-pub const SEED_CAP: usize = 10;
+pub(crate) const SEED_CAP: usize = 10;
 
 /// Maximum number of output lines that are stored for a failed run. The last lines are retained.
 pub const OUTPUT_LINES: usize = 10;
@@ -118,7 +118,7 @@ const COMMON_VIOLATION_NOTE: &str =
 
 /// Collects the failed runs of one test into groups of equivalent failures.
 #[derive(Clone, Debug, Default)]
-pub struct Groups {
+pub(crate) struct Groups {
     /// Maps the `parent`, the `key` and `keeps_points` of each group to the group's index in
     /// `by_arrival`.
     index: BTreeMap<(Option<usize>, Key, bool), usize>,
@@ -132,7 +132,11 @@ impl Groups {
     /// Adds a failed run to its group, and returns the group's index in `by_arrival`. The index is
     /// `None` if a new group would exceed `GROUP_CAP`. The returned `RunEffect` tells whether the
     /// run created a group, and whether the run now represents its group.
-    pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, RunEffect) {
+    pub(crate) fn add(
+        &mut self,
+        outcome: &RunOutcome,
+        failure: &Failure,
+    ) -> (Option<usize>, RunEffect) {
         let Some((group, mut noted)) = self.add_below(None, outcome, failure) else {
             self.unlisted += 1;
             return (None, RunEffect::failed(false, false));
@@ -178,7 +182,7 @@ impl Groups {
     }
 
     /// Returns the number of failed runs that belong to no group because `GROUP_CAP` was reached.
-    pub fn unlisted(&self) -> u64 {
+    pub(crate) fn unlisted(&self) -> u64 {
         self.unlisted
     }
 
@@ -187,14 +191,11 @@ impl Groups {
     ///
     /// Safety violations come first, and then the most frequent groups. Among equally frequent
     /// groups, the groups with detail lines come first.
-    pub fn listed(&self) -> (Vec<FailureGroup>, Vec<usize>) {
-        self.listed_with(|_| false)
-    }
-
-    /// Like [`listed`](Self::listed), but handles violations that most passing runs have too.
+    ///
+    /// Most passing runs may have a certain violation, too.
     /// `is_common` takes the name of a property, and returns whether its violation is that common.
     /// The runs with such a violation are listed by the failure that ended them instead.
-    pub(crate) fn listed_with(
+    pub(crate) fn listed(
         &self,
         is_common: impl Fn(&str) -> bool,
     ) -> (Vec<FailureGroup>, Vec<usize>) {

@@ -29,7 +29,7 @@ pub struct Rate {
     pub low: f64,
     /// Upper bound of the confidence interval. It is 1 if no run passed.
     #[cfg_attr(test, schemars(range(max = 1)))]
-    pub high: f64,
+    pub(crate) high: f64,
 }
 
 impl Rate {
@@ -39,7 +39,7 @@ impl Rate {
     /// # Panics
     ///
     /// Panics if `failed` is greater than `runs`.
-    pub fn from_counts(failed: u64, runs: u64) -> Option<Self> {
+    pub(crate) fn from_counts(failed: u64, runs: u64) -> Option<Self> {
         assert!(
             failed <= runs,
             "the number of failed runs ({failed}) exceeds the number of runs ({runs})"
@@ -58,7 +58,7 @@ impl Rate {
 
     /// Formats the rate and its interval briefly, such as `under 5.8 %`, `6 % (1.3–17 %)` or
     /// `100 %`. If all runs failed, the interval is omitted.
-    pub fn brief(self) -> String {
+    pub(crate) fn brief(self) -> String {
         if self.point <= 0.0 {
             format!("under {}", percent(self.high))
         } else if self.high >= 1.0 {
@@ -70,7 +70,7 @@ impl Rate {
 
     /// Formats the rate for use in a sentence after the number of failed runs, such as
     /// `6 %, 95 % interval 1.3–17 %`.
-    pub fn words(self) -> String {
+    pub(crate) fn words(self) -> String {
         if self.point <= 0.0 {
             format!("failure rate {} with 95 % confidence", self.brief())
         } else {

@@ -19,7 +19,7 @@ use crate::verdict::PropertyVerdict;
 use crate::{exploration, old_reports};
 
 /// The output format that the flag `--json` selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "json",
     help: "Write the full report as JSON",
     render: |report, _| render(report),

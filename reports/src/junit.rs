@@ -22,7 +22,7 @@ use crate::plain_text::{self, sanitize_line};
 use crate::verdict::TestVerdict;
 
 /// The output format that the flag `--junit` selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "junit",
     help: "Write JUnit XML for CI services such as Jenkins and GitLab",
     render: |report, options| render(report, options.flaky),

@@ -15,7 +15,7 @@ use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
 
 /// The output format that the flag `--markdown` selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "markdown",
     help: "Write the report as Markdown, for a comment or a wiki page",
     render: |report, _| render(report, MAX_FILE_BYTES),

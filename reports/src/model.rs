@@ -28,14 +28,14 @@ use crate::score::Marks;
 use crate::verdict::{NOT_RUN, TestVerdict};
 
 /// Name of the report's schema, without its version.
-pub const SCHEMA_NAME: &str = "lab-report";
+pub(crate) const SCHEMA_NAME: &str = "lab-report";
 
 /// Version of the report's schema. Within a version, fields may be added, but existing fields keep
 /// their name and meaning and are never removed.
-pub const SCHEMA_VERSION: u32 = 1;
+pub(crate) const SCHEMA_VERSION: u32 = 1;
 
 /// Returns the value that this crate writes to [`Report::schema`], such as `lab-report/1`.
-pub fn schema_id() -> String {
+pub(crate) fn schema_id() -> String {
     format!("{SCHEMA_NAME}/{SCHEMA_VERSION}")
 }
 
@@ -160,7 +160,7 @@ impl Report {
 
     /// Returns the paths of all timeline files. The timelines of failures come first, followed by
     /// the timelines of the runs that they are compared with.
-    pub fn timelines(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn timelines(&self) -> impl Iterator<Item = &String> {
         let failures = || self.tests().flat_map(|test| &test.failures);
         let passed = self.tests().filter_map(|test| test.passed_run.as_ref());
         let compared = passed.chain(failures().filter_map(|failure| failure.other_run.as_ref()));
@@ -306,13 +306,13 @@ impl Totals {
 
     /// Returns the number of selected tests, including those for contracts that the submission does
     /// not provide.
-    pub fn selected(&self) -> u64 {
+    pub(crate) fn selected(&self) -> u64 {
         self.tests.saturating_add(self.absent)
     }
 
     /// Returns (number of tests, verdict, label) for each verdict that at least one test has.
     /// Undetermined tests that were not run get a separate entry.
-    pub fn verdicts(&self) -> impl Iterator<Item = (u64, TestVerdict, &'static str)> {
+    pub(crate) fn verdicts(&self) -> impl Iterator<Item = (u64, TestVerdict, &'static str)> {
         let entry = |tests, verdict: TestVerdict| (tests, verdict, verdict.words());
         let counts = [
             entry(self.pass, TestVerdict::Pass),

@@ -154,13 +154,13 @@ pub struct End {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunTimeline {
     /// Full ID of the test.
-    pub test: String,
+    pub(crate) test: String,
     /// Seed of the run.
-    pub seed: Seed,
+    pub(crate) seed: Seed,
     /// Whether the run passed.
-    pub passed: bool,
+    pub(crate) passed: bool,
     /// Path of the timeline file.
-    pub file: PathBuf,
+    pub(crate) file: PathBuf,
 }
 
 impl End {
@@ -290,16 +290,16 @@ pub struct Lines {
 #[error("`{}` {why}", path.display())]
 pub struct PartError {
     /// Path of the file that caused the error.
-    pub path: PathBuf,
+    pub(crate) path: PathBuf,
     /// The reason for the error, phrased as the rest of a sentence that starts with the file's
     /// path.
-    pub why: String,
+    pub(crate) why: String,
 }
 
 impl PartError {
     /// Creates an error about `file`. `why` is the rest of a sentence that starts with the file's
     /// path.
-    pub fn new(file: &Path, why: impl Into<String>) -> Self {
+    pub(crate) fn new(file: &Path, why: impl Into<String>) -> Self {
         Self { path: file.to_owned(), why: why.into() }
     }
 
@@ -389,7 +389,7 @@ impl Part {
 
     /// Creates an error about this part file. `why` is the rest of a sentence that starts with the
     /// file's path.
-    pub fn error(&self, why: &str) -> PartError {
+    pub(crate) fn error(&self, why: &str) -> PartError {
         PartError { path: self.path.clone(), why: why.to_owned() }
     }
 }
@@ -411,7 +411,7 @@ impl Lines {
     }
 
     /// Creates an error that reports the most recently read line as damaged.
-    pub fn damaged(&self, why: &str) -> PartError {
+    pub(crate) fn damaged(&self, why: &str) -> PartError {
         self.error(format!("is damaged at line {}: {why}", self.line_count))
     }
 

@@ -75,7 +75,7 @@ impl Sandbox {
 
     /// Returns a remark if servers shared a process in some runs, which would allow a submission to
     /// forge a pass. Returns `None` if the isolation was full or is not recorded.
-    pub fn shared_process(&self) -> Option<String> {
+    pub(crate) fn shared_process(&self) -> Option<String> {
         let isolation = self.isolation.filter(|mode| *mode != Isolation::Full)?;
         Some(format!(
             "the tests ran {}. Graded runs give each server its own process (`--isolation full`)",

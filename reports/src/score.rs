@@ -202,7 +202,7 @@ impl Scheme {
     }
 
     /// Computes the score of one suite.
-    pub fn suite(&self, suite: &SuiteCounts) -> Score {
+    pub(crate) fn suite(&self, suite: &SuiteCounts) -> Score {
         suite.tests.iter().map(|test| self.test(suite, test)).sum()
     }
 

@@ -26,7 +26,7 @@ pub struct SecondOpinion {
     /// Whether the instructor decided to grade the simulated runs, regardless of the result on the
     /// real clock.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_overruled: bool,
+    pub(crate) is_overruled: bool,
 }
 
 impl SecondOpinion {
@@ -52,7 +52,7 @@ impl TestReport {
 
     /// Returns whether the test is graded as passed because it passed on the real clock, regardless
     /// of its simulated runs.
-    pub fn passes_on_real_clock(&self) -> bool {
+    pub(crate) fn passes_on_real_clock(&self) -> bool {
         self.second_opinion.as_ref().is_some_and(SecondOpinion::passes) && !self.is_overruled()
     }
 

@@ -431,7 +431,7 @@ impl TestTally {
         let Counts { runs, failed, errors, .. } = self.counts;
         let explored = runs + errors + u64::from(self.is_exploring);
         let planned = if self.is_exploration { self.planned.max(explored) } else { self.planned };
-        let (mut failures, positions) = self.failures.listed_with(is_common);
+        let (mut failures, positions) = self.failures.listed(is_common);
         for failure in failures.iter_mut().filter(|_| !self.is_exploration) {
             crate::replay::add_failure_rate(&mut failure.replay, failure.runs, runs + errors);
         }

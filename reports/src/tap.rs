@@ -12,7 +12,7 @@ use crate::plain_text::{self, sanitize_line};
 use crate::verdict::TestVerdict;
 
 /// The output format that the flag `--tap` selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "tap",
     help: "Write the results as TAP 13 (Test Anything Protocol)",
     render: |report, _| render(report),

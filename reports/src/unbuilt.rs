@@ -11,11 +11,11 @@ pub const STEP: &str = "building the lab";
 
 /// A lab that does not build, with the tests that fail as a result.
 #[derive(Debug)]
-pub struct Unbuilt<'a> {
+pub(crate) struct Unbuilt<'a> {
     /// The build failure. Its message names the lab, and its details contain the compiler output.
-    pub failure: &'a FailureGroup,
+    pub(crate) failure: &'a FailureGroup,
     /// The tests that fail because the lab does not build. The list is never empty.
-    pub tests: Vec<&'a TestReport>,
+    pub(crate) tests: Vec<&'a TestReport>,
 }
 
 impl Unbuilt<'_> {
@@ -30,7 +30,7 @@ impl Unbuilt<'_> {
 
 impl TestReport {
     /// Returns whether the test fails because its lab does not build.
-    pub fn is_unbuilt(&self) -> bool {
+    pub(crate) fn is_unbuilt(&self) -> bool {
         matches!(&*self.failures, [only] if only.step.as_deref() == Some(STEP))
     }
 
@@ -50,7 +50,7 @@ impl TestReport {
 
 impl Report {
     /// Returns the labs that do not build, in the order of their tests.
-    pub fn unbuilt(&self) -> Vec<Unbuilt<'_>> {
+    pub(crate) fn unbuilt(&self) -> Vec<Unbuilt<'_>> {
         let mut labs: Vec<Unbuilt<'_>> = Vec::new();
         for test in self.tests().filter(|test| test.is_unbuilt()) {
             let failure = &test.failures[0];

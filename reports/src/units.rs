@@ -93,20 +93,20 @@ pub fn plural(number: u64, noun: &str) -> String {
 /// A minimum, median and maximum, formatted in a common unit. The unit is chosen to suit the
 /// maximum.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Scaled {
+pub(crate) struct Scaled {
     /// The formatted minimum, without the unit.
-    pub min: String,
+    pub(crate) min: String,
     /// The formatted median, without the unit.
-    pub median: String,
+    pub(crate) median: String,
     /// The formatted maximum, without the unit.
-    pub max: String,
+    pub(crate) max: String,
     /// The unit of the minimum, median and maximum. Empty for plain counts.
-    pub unit: &'static str,
+    pub(crate) unit: &'static str,
 }
 
 impl Scaled {
     /// Formats durations that are given in seconds, using `s`, `ms` or `µs` as the unit.
-    pub fn durations(spread: Spread<f64>) -> Self {
+    pub(crate) fn durations(spread: Spread<f64>) -> Self {
         let (factor, unit) = match spread.max {
             max if max >= 0.9995 => (1.0, "s"),
             max if max >= 999.5e-6 => (1e3, "ms"),
@@ -116,13 +116,13 @@ impl Scaled {
     }
 
     /// Formats sizes that are given in bytes, using a binary unit such as `KiB`.
-    pub fn bytes(spread: Spread<u64>) -> Self {
+    pub(crate) fn bytes(spread: Spread<u64>) -> Self {
         let (divisor, unit) = binary_unit(spread.max);
         Self::from_spread(spread, |bytes| bytes as f64 / divisor, unit)
     }
 
     /// Formats counts with all their digits and without a unit.
-    pub fn counts(spread: Spread<u64>) -> Self {
+    pub(crate) fn counts(spread: Spread<u64>) -> Self {
         let Spread { min, median, max } = spread;
         Self { min: count(min), median: count(median), max: count(max), unit: "" }
     }
@@ -144,7 +144,7 @@ impl Scaled {
     }
 
     /// Returns whether the formatted minimum and maximum are equal.
-    pub fn is_constant(&self) -> bool {
+    pub(crate) fn is_constant(&self) -> bool {
         self.min == self.max
     }
 
@@ -154,19 +154,19 @@ impl Scaled {
     }
 
     /// Returns the median with its unit, such as `4.10 s`.
-    pub fn middle(&self) -> String {
+    pub(crate) fn middle(&self) -> String {
         self.with_unit(&self.median)
     }
 
     /// Returns the minimum and the maximum without the unit, such as `3.90–4.60`. Returns an empty
     /// string if they are equal.
-    pub fn range(&self) -> String {
+    pub(crate) fn range(&self) -> String {
         if self.is_constant() { String::new() } else { format!("{}–{}", self.min, self.max) }
     }
 
     /// Returns the minimum, median and maximum with the unit, such as `3.90/4.10/4.60 s`. Returns a
     /// single value if all three are equal.
-    pub fn all(&self) -> String {
+    pub(crate) fn all(&self) -> String {
         if self.is_constant() {
             return self.middle();
         }

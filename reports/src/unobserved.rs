@@ -43,7 +43,7 @@ pub(crate) fn unobserved_reason(property: &PropertyReport) -> Option<&NotObserve
 /// Describes the unobserved properties in the form "commit rule, log matching, because …". If there
 /// are several reasons, the most frequent reason is shown. Returns `None` if there is nothing to
 /// report.
-pub fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Option<String> {
+pub(crate) fn describe<'a>(properties: impl Iterator<Item = &'a PropertyReport>) -> Option<String> {
     let hidden: Vec<(&str, &NotObserved)> = properties
         .filter_map(|entry| Some((entry.property.as_str(), unobserved_reason(entry)?)))
         .collect();

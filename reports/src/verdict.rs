@@ -83,7 +83,7 @@ pub(crate) const NOT_RUN: &str = "not run";
 
 impl TestVerdict {
     /// Returns the label of the verdict for display, such as "not implemented".
-    pub const fn words(self) -> &'static str {
+    pub(crate) const fn words(self) -> &'static str {
         match self {
             Self::Pass => "pass",
             Self::Flaky => "flaky",
@@ -120,7 +120,7 @@ pub enum PropertyVerdict {
 impl PropertyVerdict {
     /// Computes the verdict from the numbers of runs in which the property held, was not observed
     /// and was violated.
-    pub fn from_counts(held: u64, not_observed: u64, violated: u64) -> Self {
+    pub(crate) fn from_counts(held: u64, not_observed: u64, violated: u64) -> Self {
         match (held, not_observed, violated) {
             (_, _, 1..) => Self::Violated,
             (1.., 0, 0) => Self::Held,

@@ -19,13 +19,13 @@ pub struct ProcessStat {
     /// disk, `T` for suspended by a signal, `t` for stopped by a debugger, or `Z` for a zombie.
     pub state: char,
     /// ID of the parent process, or `None` if the parent is not visible to this process.
-    pub parent: Option<Pid>,
+    pub(crate) parent: Option<Pid>,
     /// ID of the process group, or `None` if the group is not visible to this process.
     pub group: Option<Pid>,
     /// The CPU time that was used in user mode and in the kernel.
     pub own_cpu_time: Duration,
     /// The CPU time of the exited children that the process has waited for.
-    pub children_cpu_time: Duration,
+    pub(crate) children_cpu_time: Duration,
     /// The start time, in units of 10 ms since the machine was booted.
     pub start_ticks: u64,
     /// Number of the CPU core on which the thread runs or waits to run.

@@ -23,7 +23,7 @@ use tracing_core::{Dispatch, Event, Interest, Level, Metadata, Subscriber};
 /// A callback that receives the severity and the text of every log line of the submission. The text
 /// has the form `target: message field=value`. The callback must not call a `labrt` function that
 /// is a scheduling point.
-pub type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
+pub(crate) type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
 
 /// Installs the global `tracing` subscriber. It writes the events that the verbosity `vlevel`
 /// allows to standard error, and passes all events of the submission to `listener`. Only the first

@@ -40,19 +40,19 @@ pub mod order {
     /// input, its output and its printed text.
     pub const START: u8 = b'b';
     /// The command that kills a node if the node is still running.
-    pub const KILL: u8 = b'e';
+    pub(crate) const KILL: u8 = b'e';
     /// The command that checks whether a node is stuck. The judge sends it if a node has not
     /// responded for a long time during its time slice. The reply is one byte, which is 1 if the
     /// node is stuck and 0 otherwise. A stuck node gets a signal that asks it to report where it
     /// is.
-    pub const WATCH: u8 = b'w';
+    pub(crate) const WATCH: u8 = b'w';
     /// The command that sends `SIGINT` to a node, which makes Python print its stack.
     pub const INTERRUPT: u8 = b'i';
     /// The command that sends `SIGQUIT` to a node, which makes Go and Java print their stacks.
     pub const QUIT: u8 = b'q';
     /// The command that waits for a node to exit. The reply is the node's wait status as four
     /// little-endian bytes.
-    pub const WAIT: u8 = b'h';
+    pub(crate) const WAIT: u8 = b'h';
     /// The wait status that is reported for a node whose process could not be created.
     pub const NOT_STARTED: i32 = -1;
     /// Size of a command to the template process, in bytes.

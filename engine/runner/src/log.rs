@@ -100,13 +100,13 @@ impl Log {
     }
 
     /// Returns whether the stored output contains `text`.
-    pub fn contains(&self, text: &str) -> bool {
+    pub(crate) fn contains(&self, text: &str) -> bool {
         self.text().contains(text)
     }
 
     /// Returns the panics in the output, in order. Panics that are located in the standard library
     /// are skipped, such as those that precede an abort.
-    pub fn panics(&self) -> Vec<Panic> {
+    pub(crate) fn panics(&self) -> Vec<Panic> {
         let text = self.text();
         let lines: Vec<_> = text.lines().collect();
         (0..lines.len())

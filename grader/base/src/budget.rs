@@ -15,7 +15,7 @@ use rustix::process::Pid;
 
 /// The limit that a process group has exceeded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Overrun {
+pub(crate) enum Overrun {
     /// The process group has exceeded its time limit.
     Time,
     /// The process group has been suspended, or has waited for a CPU or a disk, for much longer
@@ -41,7 +41,7 @@ pub struct Budget<'a> {
 
 impl<'a> Budget<'a> {
     /// Interval at which [`check`](Self::check) should be called.
-    pub const INTERVAL: Duration = Duration::from_millis(200);
+    pub(crate) const INTERVAL: Duration = Duration::from_millis(200);
 
     /// Creates a budget for a submission's code, with the time limit `time` starting at this call.
     /// The limits on memory and on the size of `folder` are the same as for a test run.
@@ -59,7 +59,7 @@ impl<'a> Budget<'a> {
 
     /// Creates a budget for an installed tool, such as a compiler. Its only limit is `time`,
     /// starting at this call.
-    pub fn for_tool(time: Duration) -> Self {
+    pub(crate) fn for_tool(time: Duration) -> Self {
         let mut budget = Self::for_submission(time, None);
         budget.allowance.memory_bytes = None;
         budget
@@ -68,7 +68,7 @@ impl<'a> Budget<'a> {
     /// Measures the process group of `leader`, and returns the limit that it has exceeded, if any.
     /// The time that the group was delayed is added to `cancel`, so that the session's deadline is
     /// extended.
-    pub fn check(&mut self, leader: Pid, cancel: &CancelToken) -> Option<Overrun> {
+    pub(crate) fn check(&mut self, leader: Pid, cancel: &CancelToken) -> Option<Overrun> {
         let meter = UsageMeter::new(leader, &self.allowance, self.folder);
         let interval = stall::elapsed(std::mem::replace(&mut self.last_check, stall::now()));
         let cpu = meter.cpu_time();

@@ -46,7 +46,7 @@ impl Needs<'_> {
 }
 
 /// Returns the IDs of all suites in `catalogue`.
-pub fn all(catalogue: &Catalogue) -> Vec<String> {
+pub(crate) fn all(catalogue: &Catalogue) -> Vec<String> {
     catalogue.suites.iter().map(|suite| suite.id.clone()).collect()
 }
 

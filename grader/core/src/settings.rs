@@ -229,7 +229,7 @@ impl Settings {
 
     /// Returns the path of the settings file if the file defines custom labs, scenarios or limits
     /// for a course.
-    pub fn file_defining_course(&self) -> Option<&Path> {
+    pub(crate) fn file_defining_course(&self) -> Option<&Path> {
         self.file_affecting_build().filter(|_| self.build.has_course_definitions())
     }
 

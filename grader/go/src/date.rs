@@ -18,7 +18,7 @@ pub struct StartDate(Date);
 
 impl StartDate {
     /// Returns the Unix time of 00:00 UTC on this date, in seconds.
-    pub fn unix_s(self) -> i64 {
+    pub(crate) fn unix_s(self) -> i64 {
         self.0.duration_since(date(1970, 1, 1)).as_secs()
     }
 }

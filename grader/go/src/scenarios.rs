@@ -14,7 +14,7 @@ use scenario::{
 use serde_json::{Value, json};
 
 /// Name of the contract kind for a Raft.
-pub const RAFT: &str = "raft";
+pub(crate) const RAFT: &str = "raft";
 /// Name of the contract kind for a Raft that supports snapshots.
 pub const SNAPSHOTS: &str = "raft-snapshots";
 

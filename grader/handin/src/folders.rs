@@ -56,7 +56,7 @@ pub fn is_made_by_tools(folder: &Path, name: &OsStr) -> bool {
 }
 
 /// Returns whether the `name` of `folder` starts with a dot and the folder is not a Rust package.
-pub fn is_hidden(folder: &Path, name: &OsStr) -> bool {
+pub(crate) fn is_hidden(folder: &Path, name: &OsStr) -> bool {
     name.as_bytes().starts_with(b".") && folder.join("Cargo.toml").symlink_metadata().is_err()
 }
 

@@ -8,9 +8,9 @@ use linearizability::CheckResult;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
     /// The line number, starting at 1.
-    pub line: u64,
+    pub(crate) line: u64,
     /// The reason why the line was rejected.
-    pub why: String,
+    pub(crate) why: String,
 }
 
 impl fmt::Display for Malformed {

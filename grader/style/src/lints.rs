@@ -7,13 +7,13 @@
 
 /// A lint, or a group of compiler lints, that the `style` suite enables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Lint {
+pub(crate) struct Lint {
     /// The name of the lint, such as `clippy::needless_return`.
-    pub lint: &'static str,
+    pub(crate) lint: &'static str,
     /// The reason why the lint is enabled.
-    pub why: &'static str,
+    pub(crate) why: &'static str,
     /// Whether the lint is reported even if an attribute allows it.
-    pub even_if_allowed: bool,
+    pub(crate) even_if_allowed: bool,
 }
 
 const fn enable(lint: &'static str, why: &'static str) -> Lint {
@@ -21,7 +21,7 @@ const fn enable(lint: &'static str, why: &'static str) -> Lint {
 }
 
 /// All enabled lints, in the order in which they are passed to the compiler.
-pub const ENABLED_LINTS: &[Lint] = &[
+pub(crate) const ENABLED_LINTS: &[Lint] = &[
     // Compiler lints that are enabled in addition to the default warnings.
     enable("missing_docs", "every public item should have a documentation comment"),
     enable("unused", "unused code distracts the reader, and an ignored result can hide an error"),

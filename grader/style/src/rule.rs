@@ -35,7 +35,7 @@ impl Rule {
     ];
 
     /// Returns the rule's ID within the suite, such as `missing-docs`.
-    pub fn id(self) -> &'static str {
+    pub(crate) fn id(self) -> &'static str {
         match self {
             Self::Formatting => "formatting",
             Self::Lints => "lints",
@@ -59,7 +59,7 @@ impl Rule {
     }
 
     /// Returns a one-line description of the property that the rule requires.
-    pub fn description(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Formatting => "Every source file is formatted with rustfmt",
             Self::Lints => "Clippy and the compiler report no warnings for the enabled lints",

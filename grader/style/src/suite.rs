@@ -5,10 +5,10 @@ use protocol::{Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo, Wei
 use crate::{Findings, Rule};
 
 /// The ID of the style suite.
-pub const ID: &str = "style";
+pub(crate) const ID: &str = "style";
 
 /// Maximum number of findings that are listed in the failure of one rule.
-pub const MAX_LISTED_FINDINGS: usize = 100;
+pub(crate) const MAX_LISTED_FINDINGS: usize = 100;
 
 /// Returns the description of the style suite. `points` returns the points for each rule, which are
 /// [`Rule::default_points`] unless the course overrides them.

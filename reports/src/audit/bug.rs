@@ -67,7 +67,7 @@ pub enum BugStatus {
 impl BugStatus {
     /// Returns whether this status is a failure of the audit, because the bug was not caught as
     /// expected.
-    pub fn fails_audit(self) -> bool {
+    pub(crate) fn fails_audit(self) -> bool {
         !matches!(self, Self::Caught | Self::Explored | Self::NotExplored)
     }
 }
@@ -91,9 +91,9 @@ impl std::fmt::Display for BugStatus {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteDetection {
     /// ID of the suite.
-    pub suite: String,
+    pub(crate) suite: String,
     /// How reliably the suite's iterations caught the bug. `None` if no iteration was completed.
-    pub detection: Option<Detection>,
+    pub(crate) detection: Option<Detection>,
 }
 
 /// The result of running one test against a faulty solution.
@@ -103,7 +103,7 @@ pub struct TestDetection {
     /// Full ID of the test.
     pub test: String,
     /// How reliably the test's runs caught the bug. `None` if no run produced a verdict.
-    pub detection: Option<Detection>,
+    pub(crate) detection: Option<Detection>,
     /// One-line message of the test's first listed failure. `None` if no run failed.
     pub message: Option<String>,
 }
@@ -217,7 +217,7 @@ impl Bug {
 
     /// Returns the IDs of the tests that catch the bug with a probability of at least 99 % within
     /// `count` iterations.
-    pub fn caught_by(&self, count: u64) -> impl Iterator<Item = &str> {
+    pub(crate) fn caught_by(&self, count: u64) -> impl Iterator<Item = &str> {
         let is_reliable = move |test: &&TestDetection| {
             test.detection.is_some_and(|detection| detection.is_sure_in(count))
         };

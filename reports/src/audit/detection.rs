@@ -80,14 +80,14 @@ impl Detection {
 
     /// Returns whether `count` iterations catch the bug with a probability of at least 99 %,
     /// assuming the measured failure rate.
-    pub fn is_sure_in(&self, count: u64) -> bool {
+    pub(crate) fn is_sure_in(&self, count: u64) -> bool {
         self.runs_99.is_some_and(|runs| runs <= count)
     }
 
     /// Returns whether `count` iterations catch the bug with a probability of at least 99 %, even
     /// at the lower bound of the failure rate's confidence interval. Further iterations are then
     /// unlikely to change the conclusion.
-    pub fn is_settled_in(&self, count: u64) -> bool {
+    pub(crate) fn is_settled_in(&self, count: u64) -> bool {
         runs_needed(MIN_CATCH_PROBABILITY, self.rate.low).is_some_and(|runs| runs <= count)
     }
 }

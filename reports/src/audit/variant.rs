@@ -59,14 +59,14 @@ pub struct Alarm {
     /// Full ID of the test.
     pub test: String,
     /// Number of runs of the test.
-    pub runs: u64,
+    pub(crate) runs: u64,
     /// Number of the test's runs that failed.
     #[cfg_attr(test, schemars(range(min = 1)))]
-    pub failed: u64,
+    pub(crate) failed: u64,
     /// One-line message of the test's first listed failure.
     pub message: String,
     /// Seed of the earliest run that had the test's first listed failure.
-    pub seed: Option<crate::Seed>,
+    pub(crate) seed: Option<crate::Seed>,
 }
 
 /// An alternative correct solution, with the results of running the suites against it.

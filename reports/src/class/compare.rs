@@ -17,7 +17,7 @@ use crate::terminal::{Options, Page};
 use crate::units::{count, percent, plural, rounded};
 
 /// Name and version of the JSON schema of a class comparison.
-pub const SCHEMA: &str = "lab-class-comparison/1";
+pub(crate) const SCHEMA: &str = "lab-class-comparison/1";
 
 /// The comparison of two gradings of the same class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -82,10 +82,10 @@ pub struct Grade {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ChangedTest {
     /// Full ID of the test.
-    pub test: String,
+    pub(crate) test: String,
     /// The way in which the test's result changed.
     #[cfg_attr(test, schemars(extend("not" = { "const": "same" })))]
-    pub change: Change,
+    pub(crate) change: Change,
 }
 
 impl Classes {

@@ -40,11 +40,11 @@ pub struct Common {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Affected {
     /// Index of the submission's row in [`Class::submissions`].
-    pub row: usize,
+    pub(crate) row: usize,
     /// Full ID of the affected test. If several tests are affected, this is the first of them.
-    pub test: String,
+    pub(crate) test: String,
     /// Number of the submission's runs that failed in this test or with this failure.
-    pub failed: u64,
+    pub(crate) failed: u64,
 }
 
 /// The key that groups the failures of different submissions. It consists of the failure's kind,

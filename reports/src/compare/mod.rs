@@ -31,7 +31,7 @@ use statistics::{fisher, holm, mann_whitney};
 pub use terminal::render;
 
 /// Name and version of the JSON schema of a [`Comparison`].
-pub const SCHEMA: &str = "lab-comparison/1";
+pub(crate) const SCHEMA: &str = "lab-comparison/1";
 
 /// Minimum relative change of a median cost that is reported.
 const MIN_RELATIVE_CHANGE: f64 = 0.1;
@@ -69,13 +69,13 @@ pub struct Comparison {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Side {
     /// Name of the submission.
-    pub submission: String,
+    pub(crate) submission: String,
     /// The base seed, from which the seeds of the report's runs are derived.
-    pub seed: Seed,
+    pub(crate) seed: Seed,
     /// The time at which the report's first run started.
-    pub started: String,
+    pub(crate) started: String,
     /// The tool that wrote the report.
-    pub tool: Tool,
+    pub(crate) tool: Tool,
 }
 
 /// The comparison of one test, or of one time limit, between the two reports.
@@ -147,13 +147,13 @@ pub struct CostChange {
     /// The cost metric that changed.
     pub figure: Figure,
     /// The median cost in the older report, in seconds of simulated time or as a count.
-    pub before: f64,
+    pub(crate) before: f64,
     /// The median cost in the newer report, in the same unit as `before`.
-    pub after: f64,
+    pub(crate) after: f64,
     /// The p-value of the change: the probability of a difference at least this large if the true
     /// costs are equal.
     #[cfg_attr(test, schemars(range(max = 1)))]
-    pub p_value: f64,
+    pub(crate) p_value: f64,
 }
 
 /// A metric for the cost of a run. These metrics do not depend on the machine.
@@ -171,7 +171,7 @@ pub enum Figure {
 
 impl CostChange {
     /// Returns `true` if the cost increased.
-    pub fn is_more(&self) -> bool {
+    pub(crate) fn is_more(&self) -> bool {
         self.after > self.before
     }
 }
@@ -185,7 +185,7 @@ impl Compared {
 
     /// Returns `true` if the test's result is [`Change::Same`], and none of its costs changed
     /// significantly.
-    pub fn is_same(&self) -> bool {
+    pub(crate) fn is_same(&self) -> bool {
         self.change == Change::Same && self.costs.is_empty()
     }
 }

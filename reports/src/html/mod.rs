@@ -49,7 +49,7 @@ use timelines::Timelines;
 use view::ReportView;
 
 /// The report format that the `--html` flag selects.
-pub const FORMAT: Format = Format {
+pub(crate) const FORMAT: Format = Format {
     name: "html",
     help: "Write a self-contained web page with timelines of failed runs",
     render: |report, _| render(report, &Timelines::read(report)),

@@ -18,16 +18,16 @@ pub struct SuiteReport {
     /// The clock that the suite's runs used, or `None` if they used the session's clock.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default, with = "Option<crate::schema::Names<Clock>>"))]
-    pub clock: Option<Clock>,
+    pub(crate) clock: Option<Clock>,
     /// Whether the suite's tests check the submission's source code instead of running it. Each
     /// such check is performed once and is counted as one run. A source check has no seeds, failure
     /// rates or resource costs.
     #[serde(default, rename = "reads")]
     #[cfg_attr(test, schemars(!default))]
-    pub evidence: Evidence,
+    pub(crate) evidence: Evidence,
     /// The expected maximum duration of one iteration of all the suite's tests, in seconds on the
     /// clock in use (simulated or real).
-    pub budget_s: f64,
+    pub(crate) budget_s: f64,
     /// The duration of one iteration, in seconds on the clock in use (simulated or real). This is
     /// the sum of the tests' median durations. `None` until every test has been measured.
     pub iteration_s: Option<f64>,
@@ -41,13 +41,13 @@ pub struct SuiteReport {
 impl SuiteReport {
     /// Returns `true` if the suite's tests run the submission. Only such tests have seeds, failure
     /// rates and resource costs.
-    pub fn has_runs(&self) -> bool {
+    pub(crate) fn has_runs(&self) -> bool {
         self.evidence == Evidence::Runs
     }
 
     /// Returns `true` if the submission does not implement the contract (trait) that the suite
     /// tests.
-    pub fn is_absent(&self) -> bool {
+    pub(crate) fn is_absent(&self) -> bool {
         self.tests.iter().all(TestReport::is_absent)
     }
 }

@@ -209,7 +209,7 @@ impl TestReport {
     }
 
     /// Returns the number of runs that passed.
-    pub fn passed(&self) -> u64 {
+    pub(crate) fn passed(&self) -> u64 {
         self.runs - self.failed
     }
 
@@ -220,7 +220,7 @@ impl TestReport {
 
     /// Returns `true` if some runs have no verdict because they need the real clock, and no run
     /// ended in an internal error of the toolkit.
-    pub fn needs_real_clock(&self) -> bool {
+    pub(crate) fn needs_real_clock(&self) -> bool {
         let has_failure = |kind| self.failures.iter().any(|failure| failure.kind == kind);
         has_failure(FailureKind::NeedsRealClock) && !has_failure(FailureKind::Internal)
     }
@@ -235,7 +235,7 @@ impl TestReport {
 
     /// Returns `true` if no run of the test finished, so that there is no information about the
     /// test.
-    pub fn is_not_run(&self) -> bool {
+    pub(crate) fn is_not_run(&self) -> bool {
         self.verdict == TestVerdict::Undetermined && self.runs + self.errors == 0
     }
 
@@ -506,7 +506,7 @@ pub struct ComparedRun {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SampledRun {
     /// Zero-based index of the run within its test.
-    pub iteration: u64,
+    pub(crate) iteration: u64,
     /// Seed of the run.
     pub seed: Seed,
     /// Whether the run passed.
@@ -517,15 +517,15 @@ pub struct SampledRun {
     /// Duration of the run, in seconds on the clock in use (simulated or real). `None` if the run
     /// fell back to the real clock. If the run wrote no result record, this field is `None`, and so
     /// are `rpcs`, `bytes` and `commits`.
-    pub virtual_s: Option<f64>,
+    pub(crate) virtual_s: Option<f64>,
     /// Wall-clock time of the run, in seconds.
-    pub wall_s: f64,
+    pub(crate) wall_s: f64,
     /// CPU time of the run, in seconds.
-    pub cpu_s: Option<f64>,
+    pub(crate) cpu_s: Option<f64>,
     /// Number of RPCs sent during the run.
     pub rpcs: Option<u64>,
     /// Encoded size of the run's requests and delivered replies, in bytes.
-    pub bytes: Option<u64>,
+    pub(crate) bytes: Option<u64>,
     /// Number of log entries committed during the run.
-    pub commits: Option<u64>,
+    pub(crate) commits: Option<u64>,
 }

@@ -101,7 +101,7 @@ pub enum Kind {
 
 impl Kind {
     /// All event kinds, ordered by their serialized numbers.
-    pub const ALL: [Self; 24] = [
+    pub(crate) const ALL: [Self; 24] = [
         Self::Step,
         Self::Driven,
         Self::Role,
@@ -178,7 +178,7 @@ pub enum Fate {
 
 impl Fate {
     /// All delivery outcomes, ordered by their serialized numbers.
-    pub const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self::None,
         Self::Arrives,
         Self::Lost,
@@ -262,11 +262,6 @@ impl Events {
     /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.kind.len()
-    }
-
-    /// Returns `true` if there are no events.
-    pub fn is_empty(&self) -> bool {
-        self.kind.is_empty()
     }
 
     /// Validates columns that were read from a file. Returns an error message, or `None` if the

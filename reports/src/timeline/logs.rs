@@ -27,7 +27,7 @@ const MAX_PROCESSED_ENTRIES: usize = 4 << 20;
 pub struct Logs {
     /// For each change, the microseconds since the previous change. The first value is relative to
     /// the start of the timeline.
-    pub after_us: Vec<u64>,
+    pub(crate) after_us: Vec<u64>,
     /// For each change, the ID of the server whose log changed.
     pub server: Vec<Server>,
     /// For each change, the number of entries at the start of the log that are retained.

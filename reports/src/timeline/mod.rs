@@ -32,11 +32,11 @@ pub use events::{Events, Fate, Kind};
 pub use logs::Logs;
 
 /// Name of the timeline file's schema, without the version.
-pub const SCHEMA_NAME: &str = "lab-timeline";
+pub(crate) const SCHEMA_NAME: &str = "lab-timeline";
 
 /// Version of the timeline file's schema. Within a version, fields may be added, but no field is
 /// removed or changes its meaning.
-pub const SCHEMA_VERSION: u32 = 1;
+pub(crate) const SCHEMA_VERSION: u32 = 1;
 
 /// Maximum number of events in a timeline. If a run has more events, the earliest events are
 /// dropped.
@@ -291,7 +291,7 @@ impl Timeline {
 }
 
 /// Returns the value that this crate writes to [`Timeline::schema`].
-pub fn schema_id() -> String {
+pub(crate) fn schema_id() -> String {
     format!("{SCHEMA_NAME}/{SCHEMA_VERSION}")
 }
 

@@ -10,12 +10,12 @@ use protocol::trace::log::Target;
 pub use raft_trace::{Message, Position, Reply};
 
 /// The zero-based ID of a server.
-pub type Server = usize;
+pub(crate) type Server = usize;
 /// A Raft term. The first term is 1.
-pub type Term = u64;
+pub(crate) type Term = u64;
 /// An index into a Raft log. The first entry has index 1, and 0 is the position before the first
 /// entry.
-pub type LogIndex = u64;
+pub(crate) type LogIndex = u64;
 
 /// The parsed trace of one run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -51,7 +51,7 @@ pub struct Trace {
 impl Trace {
     /// Returns `true` if the trace has an [`EventKind::Other`] event with an empty `kind`. Labs
     /// other than Raft produce such events, but a Raft run can have them too.
-    pub fn has_objects(&self) -> bool {
+    pub(crate) fn has_objects(&self) -> bool {
         let is_contract_event =
             |event: &Event| matches!(&event.what, EventKind::Other { kind, .. } if kind.is_empty());
         let is_raft = |event: &Event| {
@@ -63,7 +63,7 @@ impl Trace {
 
     /// Returns the ID of the replica group that `server` belongs to. Returns 0 if the trace
     /// specifies no group for the server.
-    pub fn group(&self, server: Server) -> usize {
+    pub(crate) fn group(&self, server: Server) -> usize {
         self.lanes.get(&server).map_or(0, |lane| lane.group)
     }
 
@@ -94,7 +94,7 @@ impl Trace {
     }
 
     /// Returns the display name of `server`, or an empty string if the server has only an ID.
-    pub fn name(&self, server: Server) -> &str {
+    pub(crate) fn name(&self, server: Server) -> &str {
         self.lanes.get(&server).map_or("", |lane| &lane.name)
     }
 }
@@ -210,7 +210,7 @@ pub enum EventKind {
 impl EventKind {
     /// Returns the `tracing` target of a log message from the submission. Returns `None` for other
     /// events.
-    pub fn target(&self) -> Option<&str> {
+    pub(crate) fn target(&self) -> Option<&str> {
         match self {
             Self::Log { text, .. } => Target::read(text).map(|(Target(target), _)| target),
             _ => None,
@@ -283,7 +283,7 @@ pub enum Role {
 
 impl Role {
     /// Returns the term in which the server has this role.
-    pub fn term(self) -> Term {
+    pub(crate) fn term(self) -> Term {
         match self {
             Self::Follower { term, .. } | Self::Candidate { term } | Self::Leader { term } => term,
         }
@@ -328,7 +328,7 @@ pub enum Fate {
 
 impl Fate {
     /// Returns `true` if the caller is known to get no reply to the request.
-    pub fn has_failed(self) -> bool {
+    pub(crate) fn has_failed(self) -> bool {
         matches!(self, Self::Lost | Self::Held | Self::Unreachable | Self::CutOff | Self::Rejected)
     }
 }
@@ -387,18 +387,18 @@ pub enum Arrival {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CallEnd {
     /// ID of the RPC that ended.
-    pub call: u32,
+    pub(crate) call: u32,
     /// The server that the request was sent to.
-    pub to: Server,
+    pub(crate) to: Server,
     /// The reason why the RPC failed, or `None` if the caller received a reply.
-    pub failed: Option<Failed>,
+    pub(crate) failed: Option<Failed>,
     /// Duration of the RPC, in nanoseconds of simulated time.
-    pub took_ns: u64,
+    pub(crate) took_ns: u64,
 }
 
 /// The reason why an RPC failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Failed {
+pub(crate) enum Failed {
     /// The network lost the request.
     RequestLost,
     /// The network is holding the request back.

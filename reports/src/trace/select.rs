@@ -67,7 +67,7 @@ pub(super) const LATE_NS: u64 = 10_000_000;
 
 impl Selection {
     /// Returns `true` if the column of `server` is shown.
-    pub fn has_server(&self, server: Server) -> bool {
+    pub(crate) fn has_server(&self, server: Server) -> bool {
         self.servers.as_ref().is_none_or(|servers| servers.contains(&server))
     }
 

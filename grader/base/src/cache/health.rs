@@ -12,7 +12,7 @@ use crate::machine::{MIN_FREE_BYTES, free_bytes};
 
 impl Cache {
     /// Checks that builds can write to the cache.
-    pub fn check(&self) -> Result<()> {
+    pub(crate) fn check(&self) -> Result<()> {
         let mut folders = vec![self.root()];
         folders.extend(self.entry_folders().into_iter().chain(self.go_build_cache()));
         folders.extend(self.cargo_output().into_iter().filter(|path| path.is_dir()));

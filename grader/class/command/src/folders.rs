@@ -72,7 +72,7 @@ impl ReportFolders {
     }
 
     /// Atomically writes `text` to `file` in the report folder of the submission `id`.
-    pub fn write(&self, id: &str, file: &str, text: &str) -> Result<()> {
+    pub(crate) fn write(&self, id: &str, file: &str, text: &str) -> Result<()> {
         let folder = self.submission_folder(id);
         fs::create_dir_all(&folder).map_err(|error| {
             let folder = folder.display();
@@ -82,7 +82,7 @@ impl ReportFolders {
     }
 
     /// Returns the path of `file` in the report folder of the submission `id`.
-    pub fn file(&self, id: &str, file: &str) -> PathBuf {
+    pub(crate) fn file(&self, id: &str, file: &str) -> PathBuf {
         self.submission_folder(id).join(file)
     }
 
@@ -92,7 +92,7 @@ impl ReportFolders {
     }
 
     /// Removes the report folder of the submission `id`, with all files from an earlier grading.
-    pub fn clear(&self, id: &str) -> Result<()> {
+    pub(crate) fn clear(&self, id: &str) -> Result<()> {
         remove_subfolder(&self.folder.join(REPORTS), &folder_name(id)).map_err(|error| {
             let folder = self.submission_folder(id);
             let folder = folder.display();

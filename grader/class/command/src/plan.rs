@@ -41,7 +41,7 @@ pub(crate) const TAKEN_OVER_FOLDER: &str = "earlier";
 #[expect(clippy::struct_excessive_bools, reason = "each bool is an independent option")]
 pub struct ClassPlan {
     /// Path of the folder or archive with the submissions, as given on the command line.
-    pub download: PathBuf,
+    pub(crate) download: PathBuf,
     /// The kind of submission that the lab accepts.
     pub lab: SubmissionKind,
     /// Path of the course's own starter code (the package that students begin with), if one is
@@ -74,21 +74,21 @@ pub struct ClassPlan {
     /// `--ignore` and `--withdraw`.
     pub(crate) rulings: RulingArgs,
     /// Whether this invocation only looks at the download and records nothing (`--no-run`).
-    pub is_preview: bool,
+    pub(crate) is_preview: bool,
     /// The student list, if one was given or stored by an earlier invocation.
-    pub list: Option<List>,
+    pub(crate) list: Option<List>,
     pub(crate) canvas_files: CanvasFiles,
     /// The class summary that the previous invocation wrote. Falls back to the summary of the
     /// `--take-over` folder.
-    pub summary: Option<Class>,
+    pub(crate) summary: Option<Class>,
     /// The learning platforms to which the grades are exported.
     pub(crate) exports: Vec<&'static Importer>,
     /// The assignment in the platform's gradebook that receives the grades, from `--assignment`.
-    pub assignment: Option<String>,
+    pub(crate) assignment: Option<String>,
     /// The students to whom grading is restricted, from `--only`.
-    pub only: Vec<String>,
+    pub(crate) only: Vec<String>,
     /// The students whose submissions are tested again, from `--again`.
-    pub regraded_students: Vec<String>,
+    pub(crate) regraded_students: Vec<String>,
     /// The students whose submissions are copied for the instructor to edit, from `--repair`.
     pub repair: Vec<String>,
     /// The earlier grades folder whose submissions, answers and repairs are imported, from
@@ -101,23 +101,23 @@ pub struct ClassPlan {
     pub shard: Shard,
     /// Wall-clock seconds that each submission took in an earlier grading, keyed by row ID. They
     /// are used to balance the shards.
-    pub durations_s: BTreeMap<String, f64>,
+    pub(crate) durations_s: BTreeMap<String, f64>,
     /// The grades folders of other machines whose results are merged, from `--merge`.
-    pub merge: Vec<PathBuf>,
+    pub(crate) merge: Vec<PathBuf>,
     /// A phrase for the user that explains where the time zone of the class comes from.
     pub(crate) zone_source: &'static str,
     /// The instructor's exceptions for individual students, such as extensions and bonuses.
     pub(crate) exceptions: Exceptions,
     /// Whether a submission that is missing from the download is treated as not submitted, even if
     /// it was graded before (`--accept-missing`).
-    pub accept_missing: bool,
+    pub(crate) accept_missing: bool,
     /// The grades folder, to which all reports are written.
     pub out_folder: PathBuf,
     /// Whether `--out` or the settings specify the grades folder.
     pub(crate) is_out_chosen: bool,
     _lock: FolderLock,
     /// The tests to run, the number of runs, and the options for running them.
-    pub tests: TestPlan,
+    pub(crate) tests: TestPlan,
     /// Whether the base seed is fixed. It is fixed if the user specified a seed, or if a shard has
     /// been merged with `--merge`. Otherwise the seed comes from the existing journal, or is random
     /// for a new class.
@@ -127,11 +127,11 @@ pub struct ClassPlan {
     /// The maximum score of the lab, if the course states one.
     pub(crate) maximum: Option<f64>,
     /// Whether HTML reports are written in addition to the text reports.
-    pub html: bool,
+    pub(crate) html: bool,
     /// Wall-clock time limit for the tests of one submission.
-    pub submission_time: Duration,
+    pub(crate) submission_time: Duration,
     /// Wall-clock time from the start of the command after which no further submission is started.
-    pub deadline: Option<Duration>,
+    pub(crate) deadline: Option<Duration>,
 }
 
 /// Suffix of the default grades folder. For example, `submissions` is graded into

@@ -27,31 +27,31 @@ use grader_core::plan::scoring::ScoringRules;
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct ReportWriter<'a> {
     /// The scoring rules, and the tests that are hidden from students.
-    pub scoring: &'a ScoringRules,
+    pub(crate) scoring: &'a ScoringRules,
     /// Whether HTML reports are written in addition to the text reports.
-    pub html: bool,
+    pub(crate) html: bool,
     /// The grades folder, to which the reports are written.
-    pub folders: &'a ReportFolders,
+    pub(crate) folders: &'a ReportFolders,
     /// The points of all tests together.
-    pub full_score: f64,
+    pub(crate) full_score: f64,
     /// The maximum score of the lab, if the course states one.
-    pub maximum: Option<f64>,
+    pub(crate) maximum: Option<f64>,
     /// The changes to the points from the tests: the late penalty, and any exception that the
     /// instructor made for this student, such as bonus points.
-    pub adjustment: &'a Adjustment,
+    pub(crate) adjustment: &'a Adjustment,
     /// Whether the points are provisional, because the row has an unanswered question for the
     /// instructor.
-    pub is_provisional: bool,
+    pub(crate) is_provisional: bool,
     /// Whether only the original simulated runs decide if a test passes. A test that failed in the
     /// simulation may have passed when it was repeated, for example in real time. If this field is
     /// true, such passes are ignored.
-    pub overrules_real_clock: bool,
+    pub(crate) overrules_real_clock: bool,
     /// Whether a run costs points if it passed the course's Go test, but violated safety.
-    pub charges_unsafe_runs: bool,
+    pub(crate) charges_unsafe_runs: bool,
     /// The name of the time zone of the class. `None` if the class has no due date.
     pub(crate) time_zone: Option<String>,
     /// Removes the paths of the instructor's machine from the students' reports.
-    pub redactor: &'a PathRedactor,
+    pub(crate) redactor: &'a PathRedactor,
 }
 
 /// Notice in the reports of a row that is under review. The reports do not quote the questions for

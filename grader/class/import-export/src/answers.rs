@@ -27,14 +27,14 @@ pub const SCHEMA: &str = "lab-class-answers/1";
 /// Creates a question for the instructor. Its ID is a hash of the strings in `facts`, which
 /// describe what the question is about. These strings must not depend on the machine or on the
 /// location of the class folder, because stored answers are looked up by the ID.
-pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
+pub(crate) fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
     let (id, text) = (id_of(facts), harmless::line(&cut(text)));
     Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
 }
 
 /// Creates a possible answer to a question. The instructor types `choice` to select the answer, and
 /// `meaning` describes its effect.
-pub fn answer(choice: &str, meaning: &str) -> Answer {
+pub(crate) fn answer(choice: &str, meaning: &str) -> Answer {
     Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
 }
 
@@ -74,18 +74,18 @@ type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 /// The state of a combined question. If the same question applies to many students, the instructor
 /// sees one combined question instead of one question for each student.
 #[derive(Debug)]
-pub struct CombinedQuestion {
+pub(crate) struct CombinedQuestion {
     /// The chosen answer to each per-student question, or `None` if that question is still open.
-    pub choices: Vec<Option<String>>,
+    pub(crate) choices: Vec<Option<String>>,
     /// The ID of the combined question. An answer to this ID applies to every student whose own
     /// question is still unanswered.
-    pub id: String,
+    pub(crate) id: String,
 }
 
 impl CombinedQuestion {
     /// Returns the items of `rows` for the students whose question is still unanswered. `rows` must
     /// have one item for each entry of `choices`, in the same order.
-    pub fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
+    pub(crate) fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
         let parts = rows.into_iter().zip(&self.choices);
         parts.filter(|(_, choice)| choice.is_none()).map(|(row, _)| row).collect()
     }
@@ -199,7 +199,7 @@ impl Answers {
     /// Returns `question` with a new ID, which is a hash of the original ID and the strings in
     /// `facts`. Version 1.0 of the grader stored its answer under the original ID. Such an answer
     /// still applies, and is stored again under the new ID.
-    pub fn extend_id(&self, question: Question, facts: &[&str]) -> Question {
+    pub(crate) fn extend_id(&self, question: Question, facts: &[&str]) -> Question {
         let former_id = question.id.clone();
         let question = Question { id: id_of(&[&[&*former_id], facts].concat()), ..question };
         self.add_former_id(&question, &former_id);
@@ -209,7 +209,7 @@ impl Answers {
     /// Registers `former` as an alias for the ID of `question`, so that an answer to `former` also
     /// answers `question`. For example, `former` may be the ID that an earlier version of the
     /// grader gave to the question.
-    pub fn add_former_id(&self, question: &Question, former: &str) {
+    pub(crate) fn add_former_id(&self, question: &Question, former: &str) {
         if former != question.id {
             self.lock_log()
                 .former_ids
@@ -221,7 +221,7 @@ impl Answers {
 
     /// Returns the instructor's answer to `question`, or `None` if no answer matches a choice that
     /// the question offers.
-    pub fn choice(&self, question: &Question) -> Option<String> {
+    pub(crate) fn choice(&self, question: &Question) -> Option<String> {
         let is_valid = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
         self.choice_if(question, is_valid, &[])
     }
@@ -296,7 +296,7 @@ impl Answers {
 
     /// Marks `question` as irrelevant. An `--answer` argument for the question is then ignored
     /// instead of being reported as an error.
-    pub fn waive(&self, question: &Question) {
+    pub(crate) fn waive(&self, question: &Question) {
         let mut log = self.lock_log();
         let former_ids = log.former_ids.remove(&question.id).unwrap_or_default();
         for id in former_ids
@@ -339,7 +339,7 @@ impl Answers {
 
     /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
     /// questions and returns `None`.
-    pub fn choice_or_add_to_open(
+    pub(crate) fn choice_or_add_to_open(
         &self,
         question: Question,
         open: &mut Vec<Question>,

@@ -46,10 +46,10 @@ pub struct FactsFile {
     /// value is the digest that the student's work had when the grader first saw the entry.
     pub given: BTreeMap<String, BTreeMap<String, String>>,
     /// The past exports, keyed by file name and then by the heading of the grade column.
-    pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
+    pub(crate) exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
     /// The students who were removed from the student list, keyed by student ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub left: BTreeMap<String, Leaver>,
+    pub(crate) left: BTreeMap<String, Leaver>,
     /// The digests that earlier versions of the grader computed for the submissions. `None` if the
     /// class has not been graded by any version newer than 1.1.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -61,7 +61,7 @@ pub(crate) type GradesById = BTreeMap<String, String>;
 
 /// The history of the exports to one column of a gradebook.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ExportHistory {
+pub(crate) struct ExportHistory {
     /// The most recently exported grade of each student.
     pub(crate) last: GradesById,
     /// The older exported grades of each student, oldest first, without the grade in `last`. The
@@ -85,7 +85,7 @@ pub struct ExportHistory {
 
 /// A student who was removed from the student list.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Leaver {
+pub(crate) struct Leaver {
     pub(crate) name: Option<String>,
     /// The normalized IDs and names under which the student appeared on the student list.
     pub(crate) aliases: BTreeSet<String>,

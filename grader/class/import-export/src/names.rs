@@ -24,7 +24,7 @@ pub fn from_path(path: &Path) -> String {
 }
 
 /// Returns `name` as it appears on screen. Removes zero-width characters and collapses whitespace.
-pub fn as_displayed(name: &str) -> String {
+pub(crate) fn as_displayed(name: &str) -> String {
     let is_visible = |c: &char| {
         let is_zero_width =
             matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}'..='\u{2064}' | '\u{feff}');
@@ -78,14 +78,14 @@ pub fn refers_to(name: &str, id: &str) -> bool {
 
 /// Replaces each backslash in `path`, which Windows uses as a separator, with `/`. Returns `path`
 /// unchanged if a file with exactly that path exists in the folder `class`.
-pub fn with_slashes(class: &Path, path: &str) -> String {
+pub(crate) fn with_slashes(class: &Path, path: &str) -> String {
     let exists = class.join(path).symlink_metadata().is_ok();
     if exists { path.to_owned() } else { path.replace('\\', "/") }
 }
 
 /// Resolves the user-supplied `path` relative to the folder `class`. A path component may differ
 /// from the name on disk in case or in Unicode normalization, if exactly one entry matches.
-pub fn resolve_path(class: &Path, path: &str) -> PathBuf {
+pub(crate) fn resolve_path(class: &Path, path: &str) -> PathBuf {
     let exists = |path: &Path| path.symlink_metadata().is_ok();
     Path::new(path).components().fold(class.to_owned(), |folder, part| {
         let exact = folder.join(part);

@@ -21,7 +21,7 @@ pub struct Late {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lateness {
     /// Number of days that the submission was late, if known.
-    pub days: Option<u64>,
+    pub(crate) days: Option<u64>,
     /// The fraction of the submission's points that is deducted, from 0 to 1.
     pub off: f64,
     /// A one-line explanation of the lateness and the penalty, if there is anything to report.

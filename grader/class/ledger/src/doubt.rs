@@ -135,10 +135,10 @@ pub enum Role {
 #[derive(Clone, Debug, PartialEq)]
 pub struct ForMany {
     /// Doubts with the same key are one question. The key includes every fact that `text` mentions.
-    pub key: Vec<String>,
+    pub(crate) key: Vec<String>,
     /// The question, in which `{}` stands for the number of students.
     pub text: String,
-    pub answers: Vec<Answer>,
+    pub(crate) answers: Vec<Answer>,
 }
 
 impl Doubt {
@@ -210,7 +210,7 @@ impl Doubt {
 
     /// Merges the doubts of all students that have this `key` into one question with this `text`.
     /// Call this method after adding the choices.
-    pub fn shared_as(mut self, key: &[&str], text: &str) -> Self {
+    pub(crate) fn shared_as(mut self, key: &[&str], text: &str) -> Self {
         let key = key.iter().map(|part| (*part).to_owned()).collect();
         let answers = self.question().answers;
         self.for_many = Some(ForMany { key, text: harmless::line(text), answers });

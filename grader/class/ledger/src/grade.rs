@@ -106,19 +106,19 @@ pub enum Need {
 #[derive(Clone, Debug, Default)]
 pub struct Basis {
     /// New entries for [`Ledger::statements`](crate::ledger::Ledger::statements).
-    pub statements: Vec<(String, String)>,
+    pub(crate) statements: Vec<(String, String)>,
     /// New values for [`HandIn::stated_time`](crate::hand_in::HandIn::stated_time).
-    pub stated_times: Vec<(HandInId, Option<Timestamp>)>,
+    pub(crate) stated_times: Vec<(HandInId, Option<Timestamp>)>,
     /// The grace days used in earlier labs. `None` while the grade is not final.
-    pub grace_spent: Option<u64>,
+    pub(crate) grace_spent: Option<u64>,
     /// Whether no test runs, file reads or answers are still needed for this grade. Questions about
     /// the whole class, or about who owns an upload, are not considered.
-    pub is_final: bool,
+    pub(crate) is_final: bool,
     /// Whether the student is now in a group, although the student list had no groups when the work
     /// was first seen.
-    pub has_new_group: bool,
+    pub(crate) has_new_group: bool,
     /// The new value for [`Ledger::shared_work`](crate::ledger::Ledger::shared_work).
-    pub shared_work: Option<SharedWork>,
+    pub(crate) shared_work: Option<SharedWork>,
 }
 
 /// Returns the name of the report on a version that was tested only for comparison. The report is

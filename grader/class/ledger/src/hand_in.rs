@@ -209,7 +209,7 @@ impl HandIn {
     }
 
     /// Returns the reading under `assumptions`, if the hand-in has been read that way.
-    pub fn reading(&self, assumptions: &Assumptions) -> Option<&Reading> {
+    pub(crate) fn reading(&self, assumptions: &Assumptions) -> Option<&Reading> {
         self.readings.iter().find(|reading| reading.assumptions == *assumptions)
     }
 

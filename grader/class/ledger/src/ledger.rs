@@ -327,7 +327,7 @@ impl Ledger {
         self.accounts.get(&id.account)?.hand_ins.get(&id.key).map(Box::as_ref)
     }
 
-    pub fn hand_in_mut(&mut self, id: &HandInId) -> Option<&mut HandIn> {
+    pub(crate) fn hand_in_mut(&mut self, id: &HandInId) -> Option<&mut HandIn> {
         self.accounts.get_mut(&id.account)?.hand_ins.get_mut(&id.key).map(Box::as_mut)
     }
 

@@ -30,7 +30,7 @@ pub enum When {
 }
 
 impl When {
-    pub const ON_TIME: Self = Self::DaysLate(0);
+    pub(crate) const ON_TIME: Self = Self::DaysLate(0);
 }
 
 /// The late rules that apply to one student.
@@ -49,16 +49,16 @@ pub struct Deadline<'a> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd)]
 pub struct Cost {
     /// The fraction of the points that is deducted, from 0 to 1.
-    pub off: f64,
+    pub(crate) off: f64,
     pub grace_days: u64,
-    pub is_late: bool,
+    pub(crate) is_late: bool,
 }
 
 impl Cost {
-    pub const TOO_LATE: Self = Self { off: 1.0, grace_days: 0, is_late: true };
+    pub(crate) const TOO_LATE: Self = Self { off: 1.0, grace_days: 0, is_late: true };
 
     /// Returns whether work with this cost can still get points.
-    pub fn is_accepted(self) -> bool {
+    pub(crate) fn is_accepted(self) -> bool {
         self.off < 1.0
     }
 
@@ -71,7 +71,7 @@ impl Cost {
 impl Deadline<'_> {
     /// Returns the number of late days. Returns `None` if there is no deadline or the time is
     /// unknown.
-    pub fn days_late(&self, when: When) -> Option<u64> {
+    pub(crate) fn days_late(&self, when: When) -> Option<u64> {
         let late = self.late?;
         let due = self.due.unwrap_or(&late.due);
         match when {
@@ -91,7 +91,7 @@ impl Deadline<'_> {
 
     /// Returns the cost of work that was submitted at `when`. Uses the smallest number of grace
     /// days that gives the lowest possible penalty.
-    pub fn cost(&self, when: When) -> Cost {
+    pub(crate) fn cost(&self, when: When) -> Cost {
         let (Some(late), Some(days @ 1..)) = (self.late, self.days_late(when)) else {
             return if when == When::Never { Cost::TOO_LATE } else { Cost::default() };
         };
@@ -103,7 +103,7 @@ impl Deadline<'_> {
 
     /// Explains the cost of work that was submitted at `when`. Returns `None` if there is nothing
     /// to explain. `platform` is the name of the platform that may have marked the work as late.
-    pub fn explain(&self, when: When, platform: &str) -> Option<String> {
+    pub(crate) fn explain(&self, when: When, platform: &str) -> Option<String> {
         let marked = format!("{platform} marks the upload as late");
         let Some(late) = self.late else { return (when == When::MarkedLate).then_some(marked) };
         let Some(days) = self.days_late(when) else {
@@ -224,7 +224,7 @@ impl Adjustment {
 
     /// Creates the adjustment for a student who submitted nothing that can be tested. There is no
     /// late penalty, and a bonus applies only on top of a manual grade.
-    pub fn without_package(exception: &Exception) -> Self {
+    pub(crate) fn without_package(exception: &Exception) -> Self {
         let bonus = exception.points.and(exception.bonus);
         Self { by_hand: exception.points, bonus, ..Self::default() }
     }

@@ -48,7 +48,7 @@ pub enum Order {
 
 impl Ledger {
     /// Returns the instructor's `--use` and `--ignore` orders that have not been withdrawn.
-    pub fn orders(&self) -> impl Iterator<Item = &Order> {
+    pub(crate) fn orders(&self) -> impl Iterator<Item = &Order> {
         let in_force = self.rulings.iter().filter(|ruling| ruling.withdrawn_at.is_none());
         in_force.map(|ruling| &ruling.order)
     }

@@ -40,9 +40,9 @@ impl Team {
 /// instructor confirmed the change of teams.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SharedWork {
-    pub account: String,
+    pub(crate) account: String,
     /// The team that made the work.
-    pub team: Team,
+    pub(crate) team: Team,
 }
 
 impl Ledger {

@@ -9,7 +9,7 @@ use crate::lab::{LAB_FILE, Lab, Labs, RAFT};
 /// ID of the exploration suite.
 const SUITE_ID: &str = "explore";
 /// Full ID of the only test in the exploration suite.
-pub const TEST_ID: &str = "explore/any-scenario";
+pub(crate) const TEST_ID: &str = "explore/any-scenario";
 /// Time budget of the exploration suite, in simulated seconds. The suite is reported as slow if its
 /// median run takes longer.
 const BUDGET_S: f64 = 60.0;

@@ -45,17 +45,17 @@ pub struct Manifest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dependency {
     /// The 1-based line number of the dependency in the manifest.
-    pub line: usize,
+    pub(crate) line: usize,
     /// The library's name in the submission's code.
-    pub name: String,
+    pub(crate) name: String,
     /// The name of the dependency's package.
     pub package: String,
     /// The version requirement, or `None` if any version is accepted.
-    pub version_req: Option<String>,
+    pub(crate) version_req: Option<String>,
     /// The features that the submission requests for the dependency.
-    pub features: Vec<String>,
+    pub(crate) features: Vec<String>,
     /// The manifest key that selects a non-default source for the package, such as `git` or `path`.
-    pub origin: Option<&'static str>,
+    pub(crate) origin: Option<&'static str>,
 }
 
 impl Manifest {

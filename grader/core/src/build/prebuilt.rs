@@ -33,27 +33,27 @@ const TOOLKIT_PACKAGES: &[&str] = &["contracts", "labapi", "labrpc", "labrt"];
 pub struct Prebuilt {
     /// The compiler that built the libraries. Code that links to them must be built with the same
     /// compiler.
-    pub compiler: Compiler,
+    pub(crate) compiler: Compiler,
     /// Path of the library that defines the type `Submission`.
-    pub contracts: PathBuf,
+    pub(crate) contracts: PathBuf,
     /// Path of the library that hosts a submission in a node process.
-    pub node: PathBuf,
+    pub(crate) node: PathBuf,
     /// The judge and its suites, or `None` if only the node's libraries were built.
     suites: Option<Suites>,
     /// Path of the library with the reference solutions, if these solutions are being graded.
-    pub reference: Option<PathBuf>,
+    pub(crate) reference: Option<PathBuf>,
     /// The libraries that a submission may depend on, keyed by package name.
     libraries: BTreeMap<String, Library>,
     /// Package names of the course's own API crates. If a submission's manifest specifies a path
     /// for them, the path is ignored.
     course_apis: Vec<String>,
     /// The folder that the linker reads. It contains all libraries and their dependencies.
-    pub folder: PathBuf,
+    pub(crate) folder: PathBuf,
     /// The folder that the compiler reads when it builds a submission. It contains only the allowed
     /// libraries and their dependencies.
     pub(crate) library_folder: PathBuf,
     /// The wall-clock time that it took to build or update the libraries.
-    pub build_time: Duration,
+    pub(crate) build_time: Duration,
     /// All libraries and executables that cargo built.
     pub(super) outputs: BuildOutputs,
     /// The parsed `Cargo.lock`, which describes the dependencies between the built packages.
@@ -64,9 +64,9 @@ pub struct Prebuilt {
 #[derive(Debug)]
 pub struct Suites {
     /// The judge as a library, which is linked with a submission for runs in a single process.
-    pub harness: PathBuf,
+    pub(crate) harness: PathBuf,
     /// The executable that judges isolated runs.
-    pub judge: PathBuf,
+    pub(crate) judge: PathBuf,
     /// The toolkit's own judge executable, which does not contain a course's labs.
     toolkit_judge: PathBuf,
 }
@@ -227,7 +227,7 @@ impl Prebuilt {
     ///
     /// Transitive dependencies are covered, because each library file contains the hashes of its
     /// dependencies.
-    pub fn content_hash(&self) -> Result<String> {
+    pub(crate) fn content_hash(&self) -> Result<String> {
         let mut hashes = Vec::new();
         let toolkit_libraries =
             self.libraries.iter().filter(|(package, _)| !self.course_apis.contains(package));

@@ -99,7 +99,7 @@ impl RustBuilder<'_> {
     }
 
     /// Builds the programs of the toolkit's reference solutions.
-    pub fn reference_programs(&self, isolation: Isolation) -> Result<Programs> {
+    pub(crate) fn reference_programs(&self, isolation: Isolation) -> Result<Programs> {
         let missing = || {
             Stop::new(
                 SETUP,

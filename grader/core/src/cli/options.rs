@@ -30,7 +30,7 @@ pub struct GlobalArgs {
     /// Print only the failures and the final verdict
     #[arg(short, long, global = true, env = "GRADER_QUIET", hide_env_values = true)]
     #[arg(value_parser = BoolishValueParser::new())]
-    pub quiet: bool,
+    pub(crate) quiet: bool,
     /// Read the settings from this file
     ///
     /// By default, `grader` looks for `grader.toml` in the current folder and its parent folders.
@@ -42,7 +42,7 @@ pub struct GlobalArgs {
     /// The settings under `[profile.NAME]` override the other settings in the file.
     #[arg(long, global = true, env = "GRADER_PROFILE", value_name = "NAME")]
     #[arg(hide_env_values = true)]
-    pub profile: Option<String>,
+    pub(crate) profile: Option<String>,
     /// Show hidden tests even in a CI job
     ///
     /// In a CI job, the log and the reports leave out the course's hidden tests. Use this option if
@@ -55,14 +55,14 @@ pub struct GlobalArgs {
     ///
     /// The default is `~/.local/state/grader/history`.
     #[arg(long, global = true, env = "GRADER_HISTORY", value_name = "DIR", hide_env_values = true)]
-    pub history: Option<PathBuf>,
+    pub(crate) history: Option<PathBuf>,
     /// Size limit of the cache of builds and logs [default: 2GB]
     ///
     /// Above this size, `grader` removes what was used least recently. It never removes files that
     /// a running command needs. `grader doctor` shows the cache's folder and its current size.
     #[arg(long, global = true, env = "GRADER_CACHE_SIZE", value_name = "SIZE")]
     #[arg(hide_env_values = true)]
-    pub cache_size: Option<values::CacheSize>,
+    pub(crate) cache_size: Option<values::CacheSize>,
     /// How to show progress [default: auto]
     ///
     /// `bar` shows progress bars, `plain` prints lines of text, and `none` shows no progress.
@@ -70,7 +70,7 @@ pub struct GlobalArgs {
     /// key to see which tests are running.
     #[arg(long, global = true, env = "GRADER_PROGRESS", value_name = "auto|bar|plain|none")]
     #[arg(hide_env_values = true, hide_possible_values = true)]
-    pub progress: Option<ProgressMode>,
+    pub(crate) progress: Option<ProgressMode>,
     /// How strictly to sandbox the submission [default: auto]
     ///
     /// The sandbox limits what the submission's code can do on this machine. `auto` uses every
@@ -84,7 +84,7 @@ pub struct GlobalArgs {
         hide_env_values = true
     )]
     #[arg(hide_possible_values = true)]
-    pub sandbox: Option<SandboxMode>,
+    pub(crate) sandbox: Option<SandboxMode>,
     /// Use the toolkit in this folder
     ///
     /// The toolkit is the set of crates that tests and submissions are built with. The default is
@@ -95,7 +95,7 @@ pub struct GlobalArgs {
 
 impl GlobalArgs {
     /// Returns the level of detail for reports, as selected by `--quiet` or `--verbose`.
-    pub fn detail(&self) -> Detail {
+    pub(crate) fn detail(&self) -> Detail {
         match self {
             Self { quiet: true, .. } => Detail::Failures,
             Self { verbose: true, .. } => Detail::All,
@@ -204,7 +204,7 @@ pub struct TestArgs {
     /// submission implements.
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
     #[arg(value_delimiter = ',')]
-    pub suites: Vec<String>,
+    pub(crate) suites: Vec<String>,
     /// Run only the tests that match this regular expression
     ///
     /// The expression is matched against each test's ID, such as `part3/figure8`, and against the
@@ -216,18 +216,18 @@ pub struct TestArgs {
         value_name = "REGEX",
         hide_env_values = true
     )]
-    pub test: Option<String>,
+    pub(crate) test: Option<String>,
     /// Run each test this many times [default: 1]
     ///
     /// Each run uses a different seed, so more runs can find rarer bugs.
     #[arg(long, short = 'n', env = "GRADER_COUNT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub count: Option<Count>,
+    pub(crate) count: Option<Count>,
     /// Stop at the first failure
     #[arg(long, visible_alias = "failfast", env = "GRADER_FAIL_FAST", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     #[arg(overrides_with = "no_fail_fast")]
-    pub fail_fast: Option<bool>,
+    pub(crate) fail_fast: Option<bool>,
     /// Continue after a failure (this is the default)
     #[arg(long, visible_alias = "no-failfast", overrides_with = "fail_fast")]
     pub(crate) no_fail_fast: bool,
@@ -250,7 +250,7 @@ pub struct TestArgs {
     pub no_tests: Option<NoTests>,
     /// The options for the conditions of each run, such as the clock and the limits.
     #[command(flatten)]
-    pub world: WorldArgs,
+    pub(crate) world: WorldArgs,
     /// Fail a suite that takes longer than this many seconds
     ///
     /// The limit applies to the total time of one run of each selected test in the suite. It is in
@@ -258,7 +258,7 @@ pub struct TestArgs {
     /// suites, their times are added up. The default is the course's own limit.
     #[arg(long, env = "GRADER_SUITE_TIME_LIMIT", value_name = "SECONDS", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub suite_time_limit: Option<Seconds>,
+    pub(crate) suite_time_limit: Option<Seconds>,
 }
 
 /// How strictly the processes of a submission are sandboxed.

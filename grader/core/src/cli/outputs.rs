@@ -15,7 +15,7 @@ use super::flag::flag_with_variable;
 #[expect(clippy::doc_markdown, reason = "clap shows it as it is")]
 pub struct OutputArgs {
     #[command(flatten)]
-    pub files: ReportFiles,
+    pub(crate) files: ReportFiles,
     /// How to report flaky tests in JUnit XML [default: fail]
     ///
     /// A test is flaky if some of its runs pass and others fail.
@@ -24,7 +24,7 @@ pub struct OutputArgs {
     /// Write annotations and a job summary for GitHub Actions
     #[arg(long, env = "GRADER_GITHUB", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
-    pub github: Option<bool>,
+    pub(crate) github: Option<bool>,
 }
 
 impl OutputArgs {
@@ -42,7 +42,7 @@ pub struct ReportFiles(pub BTreeMap<&'static str, PathBuf>);
 
 impl ReportFiles {
     /// Returns each requested report format together with its output file.
-    pub fn iter(&self) -> impl Iterator<Item = (&'static Format, &PathBuf)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&'static Format, &PathBuf)> {
         format::ALL.iter().filter_map(|format| Some((format, self.0.get(format.name)?)))
     }
 }

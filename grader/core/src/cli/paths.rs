@@ -19,14 +19,14 @@ const OTHER_OUTPUTS: [&str; 4] = ["log", "trace", "part", "logs"];
 #[derive(Clone, Debug, Default)]
 pub struct CommandPaths {
     /// Name of the subcommand.
-    pub command: String,
+    pub(crate) command: String,
     /// Whether the command line is invalid, so that the paths are only a guess.
-    pub is_guess: bool,
+    pub(crate) is_guess: bool,
     /// The paths that the command writes, each after the name of its option.
-    pub outputs: Vec<(String, PathBuf)>,
+    pub(crate) outputs: Vec<(String, PathBuf)>,
     /// The values of all other arguments, each after the name of its argument. Any of these values
     /// may be a file that the command reads.
-    pub inputs: Vec<(String, PathBuf)>,
+    pub(crate) inputs: Vec<(String, PathBuf)>,
     /// The shard that `grader run` executes, and the path of its result file.
     pub shard: Option<(Shard, PathBuf)>,
 }
@@ -97,7 +97,7 @@ impl CommandPaths {
     }
 
     /// Returns the first value of the argument `name`, which must not be an output.
-    pub fn input(&self, name: &str) -> Option<&PathBuf> {
+    pub(crate) fn input(&self, name: &str) -> Option<&PathBuf> {
         self.inputs.iter().find(|(id, _)| id == name).map(|(_, path)| path)
     }
 }

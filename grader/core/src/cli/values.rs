@@ -142,10 +142,10 @@ pub enum ExploreLimit {
 
 impl ExploreLimit {
     /// The limit of the exploration test if no limit is configured.
-    pub const DEFAULT: Self = Self::Time(Duration::from_secs(10));
+    pub(crate) const DEFAULT: Self = Self::Time(Duration::from_secs(10));
 
     /// Returns the maximum number of runs, or `None` if the limit is a time.
-    pub fn runs(self) -> Option<u64> {
+    pub(crate) fn runs(self) -> Option<u64> {
         if let Self::Runs(runs) = self { Some(runs) } else { None }
     }
 
@@ -193,7 +193,7 @@ impl FromStr for Probability {
 }
 
 /// Parses the number of servers in a cluster.
-pub fn parse_server_count(text: &str) -> Result<usize> {
+pub(crate) fn parse_server_count(text: &str) -> Result<usize> {
     let number = text.trim().parse().ok().filter(|number| (1..=MAX_SERVERS).contains(number));
     number.with_context(|| format!("expected cluster sizes from 1 to {MAX_SERVERS}, such as `3,5`"))
 }

@@ -63,11 +63,11 @@ pub struct Violation {
 #[derive(Clone, Debug)]
 pub struct RunFailure {
     /// The scenario, seed and policy of the failed run.
-    pub spec: RunSpec,
+    pub(crate) spec: RunSpec,
     /// The reason why the run failed.
     pub failure: Failure,
     /// The record that the harness wrote for the run, if there is one.
-    pub record: Option<Record>,
+    pub(crate) record: Option<Record>,
 }
 
 /// Maximum number of undetermined runs that are listed in the report.
@@ -75,7 +75,7 @@ pub(super) const MAX_UNDETERMINED_EXAMPLES: usize = 3;
 
 impl Findings {
     /// Removes and returns the violations, ordered by their earliest run.
-    pub fn take_violations(&mut self) -> Vec<Violation> {
+    pub(crate) fn take_violations(&mut self) -> Vec<Violation> {
         let mut violations: Vec<Violation> =
             std::mem::take(&mut self.violations).into_values().collect();
         violations.sort_by_key(|violation| violation.first_run);
@@ -111,7 +111,7 @@ impl Findings {
     }
 
     /// Adds the result of a finished run to the findings.
-    pub fn add_run(&mut self, run: u64, spec: RunSpec, result: RunResult) {
+    pub(crate) fn add_run(&mut self, run: u64, spec: RunSpec, result: RunResult) {
         self.runs += 1;
         let mix = format!("{} {}", spec.scenario.mix(), spec.policy);
         self.mix_hashes.insert(xxh3_64(mix.as_bytes()) >> 11);

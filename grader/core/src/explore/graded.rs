@@ -20,7 +20,7 @@ use crate::session::replay_line::RunOrigin;
 use crate::terminal::Progress;
 
 /// Returns the search settings for exploring `source` in a session with the base seed `seed`.
-pub fn search_for_session(limit: ExploreLimit, seed: u64, source: &Source) -> SearchConfig {
+pub(crate) fn search_for_session(limit: ExploreLimit, seed: u64, source: &Source) -> SearchConfig {
     let defaults = if source.go_package().is_some() {
         SearchConfig::for_go_raft()
     } else {

@@ -34,9 +34,9 @@ pub(super) const FAULTS_KEY: &str = "--faults";
 #[derive(Clone, Copy, Debug)]
 pub struct ShrinkBudget {
     /// Maximum time to spend on shrinking.
-    pub max_time: Duration,
+    pub(crate) max_time: Duration,
     /// Maximum number of runs for shrinking. `None` means that only the time limit applies.
-    pub max_runs: Option<u64>,
+    pub(crate) max_runs: Option<u64>,
 }
 
 /// The settings that determine which runs an exploration executes, and how many.
@@ -142,9 +142,9 @@ pub struct ExplorePlan {
     /// Whether this exploration is one shard, whose findings are merged with other shards later.
     pub is_shard: bool,
     /// Files with the findings of other shards, as given by `--merge`.
-    pub merge_files: Vec<PathBuf>,
+    pub(crate) merge_files: Vec<PathBuf>,
     /// Whether the base seed was specified instead of being generated randomly.
-    pub has_seed: bool,
+    pub(crate) has_seed: bool,
     /// Whether the lab was specified on the command line.
     pub has_lab: bool,
     /// Whether `--faults` was specified.

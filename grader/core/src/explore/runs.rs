@@ -49,7 +49,7 @@ const PCT_LENGTH: u64 = 50_000;
 
 impl RunSpec {
     /// Generates the inputs for run number `run` of `search`. Runs are numbered from 0.
-    pub fn generate(search: &SearchConfig, run: u64) -> Self {
+    pub(crate) fn generate(search: &SearchConfig, run: u64) -> Self {
         let seed = seeds::run_seed(search.seed, SCENARIO_TEST_ID, run);
         let scenario = Arc::new((search.generate_scenario)(seed, &search.options));
         Self { scenario, seed, policy: search.policy.unwrap_or_else(|| policy_for_seed(seed)) }
@@ -72,7 +72,7 @@ impl RunSpec {
     }
 
     /// Returns a run with the same seed and policy, but with the given `scenario`.
-    pub fn with_scenario(&self, scenario: Scenario) -> Self {
+    pub(crate) fn with_scenario(&self, scenario: Scenario) -> Self {
         Self { scenario: Arc::new(scenario), ..self.clone() }
     }
 }
@@ -84,12 +84,12 @@ pub(super) fn policy_for_seed(seed: u64) -> Policy {
 
 /// Returns `true` if `failure` does not show whether the submission is correct. Examples are an
 /// internal error and a killed process.
-pub fn is_undetermined(failure: &Failure) -> bool {
+pub(crate) fn is_undetermined(failure: &Failure) -> bool {
     failure.kind.says_nothing() || failure.kind == FailureKind::Killed
 }
 
 /// Returns `true` if the run failed and the failure is attributable to the submission.
-pub fn is_violation(result: &RunResult) -> bool {
+pub(crate) fn is_violation(result: &RunResult) -> bool {
     result.failure().is_some_and(|failure| !is_undetermined(failure))
 }
 
@@ -106,9 +106,9 @@ pub struct ExploreWorkers<'a> {
     /// Whether the scheduling policy affects a run. This is `false` for labs in Go.
     pub(super) has_policies: bool,
     /// Number of runs to execute in parallel.
-    pub jobs: Jobs,
+    pub(crate) jobs: Jobs,
     /// The handle through which the workers reserve their share of the machine's CPUs.
-    pub holder: &'a Holder<'a>,
+    pub(crate) holder: &'a Holder<'a>,
     usual_time: Mutex<UsualTime>,
     /// Whether a cancelled run had taken far longer than the finished runs.
     may_hang: AtomicBool,
@@ -154,7 +154,7 @@ impl<'a> ExploreWorkers<'a> {
     ///
     /// `observe` also receives each result, and is called before the same worker starts its next
     /// run.
-    pub fn run_all(
+    pub(crate) fn run_all(
         &self,
         next: impl Fn() -> Option<(u64, RunSpec)> + Sync,
         observe: impl Fn(u64, &RunSpec, &RunResult) + Sync,

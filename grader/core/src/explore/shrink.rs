@@ -47,14 +47,14 @@ const SHRINK_ROUNDS: [ShrinkRound; 5] = [
 pub struct ShrinkResult {
     /// Whether the original run failed in the same way when it was repeated. `None` if the
     /// repetition was cancelled.
-    pub reproduced: Option<bool>,
+    pub(crate) reproduced: Option<bool>,
     /// The smallest failing run, or `None` if no run smaller than the original was found.
     pub(crate) smallest: Option<RunFailure>,
     /// Number of runs that shrinking needed. Runs that were started in parallel after a successful
     /// candidate are not counted.
     pub(crate) tries: u64,
     /// Wall-clock time spent on shrinking.
-    pub wall_time: Duration,
+    pub(crate) wall_time: Duration,
     /// Whether the time limit or the run limit ended the search.
     pub is_out_of_budget: bool,
 }

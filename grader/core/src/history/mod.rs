@@ -69,7 +69,7 @@ pub struct SessionSummary {
     pub totals: Totals,
     /// Whether `grader watch` started the session.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub from_watch: bool,
+    pub(crate) from_watch: bool,
 }
 
 impl HistoryStore {
@@ -78,7 +78,7 @@ impl HistoryStore {
     ///
     /// # Errors
     /// Fails if `folder` is `None` and the home directory is unknown.
-    pub fn new(folder: Option<PathBuf>, retention: Retention) -> Result<Self> {
+    pub(crate) fn new(folder: Option<PathBuf>, retention: Retention) -> Result<Self> {
         let folder = folder.map_or_else(default_folder, Ok)?;
         Ok(Self { folder, retention })
     }

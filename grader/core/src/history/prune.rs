@@ -12,12 +12,12 @@ use super::{HistoryStore, SessionSummary, UNFINISHED_PREFIX};
 
 /// Limits on the number and the age of stored sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Retention {
+pub(crate) struct Retention {
     /// Maximum age of a session in days, measured from its start.
-    pub max_days: u32,
+    pub(crate) max_days: u32,
     /// Maximum number of stored sessions of each submission. The sessions of `grader watch` are
     /// counted separately, because every saved file adds a session.
-    pub max_sessions: usize,
+    pub(crate) max_sessions: usize,
 }
 
 impl Default for Retention {
@@ -35,7 +35,7 @@ impl HistoryStore {
     ///
     /// # Errors
     /// Fails if a session cannot be removed.
-    pub fn prune(&self, now: Timestamp) -> io::Result<()> {
+    pub(crate) fn prune(&self, now: Timestamp) -> io::Result<()> {
         let max_age = SignedDuration::from_hours(24 * i64::from(self.retention.max_days));
         let cutoff = now.checked_sub(max_age).unwrap_or(Timestamp::MIN);
         let mut counts = HashMap::new();

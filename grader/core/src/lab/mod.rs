@@ -267,7 +267,7 @@ impl Lab {
 
     /// Returns `true` if the submission that `catalogue` describes implements at least one of this
     /// lab's contracts.
-    pub fn is_implemented(&self, catalogue: &Catalogue) -> bool {
+    pub(crate) fn is_implemented(&self, catalogue: &Catalogue) -> bool {
         catalogue.suites.iter().any(|suite| self.has_suite(suite) && suite.implemented)
     }
 

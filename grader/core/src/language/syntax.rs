@@ -90,7 +90,7 @@ impl Syntax {
     }
 
     /// Returns the path by which other source files import `file`.
-    pub fn import_path(&self, file: &Path) -> PathBuf {
+    pub(crate) fn import_path(&self, file: &Path) -> PathBuf {
         let stem = file.file_stem().unwrap_or_default();
         match file.parent() {
             Some(folder)
@@ -110,7 +110,7 @@ impl Syntax {
     }
 
     /// Returns the components of the paths that the source `text` imports.
-    pub fn imports<'a>(&self, text: &'a str) -> Names<'a> {
+    pub(crate) fn imports<'a>(&self, text: &'a str) -> Names<'a> {
         (self.parse_imports)(text)
     }
 

@@ -56,7 +56,7 @@ impl ServerSpec {
     ///
     /// # Errors
     /// Fails with a one-line message if the folder does not exist or the command is invalid.
-    pub fn from_command(command: &str, folder: &Path, sandbox: &Sandbox) -> Result<Self> {
+    pub(crate) fn from_command(command: &str, folder: &Path, sandbox: &Sandbox) -> Result<Self> {
         let folder = folder.canonicalize().ok().filter(|folder| folder.is_dir());
         let folder = folder.ok_or_else(|| {
             Stop::usage(

@@ -19,7 +19,7 @@ pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
 
 /// Returns `true` if `source` is the user's own Rust package. This means that the user passed
 /// `--reference`, or specified no submission in the flags or the settings.
-pub fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
+pub(crate) fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
     let is_named = args.submission.is_some() || settings.submission.is_some();
     source.package().is_some() && (args.reference || !is_named)
 }

@@ -47,7 +47,7 @@ impl Jobs {
     }
 
     /// Returns how many shares of the machine's capacity one run with the given `load` takes.
-    pub fn shares_per_run(self, load: Load) -> usize {
+    pub(crate) fn shares_per_run(self, load: Load) -> usize {
         match (self, load) {
             (Self::Fixed(_), Load::Core | Load::Light | Load::Slight) => 1,
             _ => load.share(self.total_shares()),

@@ -27,7 +27,7 @@ pub struct ScoringRules {
     /// Patterns for the tests whose results students see only after the grades are published.
     after_published: TestPatterns,
     /// Format of each test's output on Gradescope.
-    pub output: Output,
+    pub(crate) output: Output,
     /// Whether submissions are ranked on Gradescope's leaderboard.
     pub(crate) has_leaderboard: bool,
 }

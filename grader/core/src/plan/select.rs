@@ -68,7 +68,7 @@ impl Selection {
     }
 
     /// Returns whether the user requested suites or tests by name.
-    pub fn has_explicit_names(&self) -> bool {
+    pub(crate) fn has_explicit_names(&self) -> bool {
         !self.suites.is_empty() || !self.names.is_empty()
     }
 
@@ -246,7 +246,7 @@ impl Selection {
     /// Returns the names of the built-in labs that contain the selected tests. Returns `None` if
     /// the answer needs a catalogue, for example when tests are selected by a substring or a
     /// pattern.
-    pub fn labs(&self) -> Option<Vec<&'static str>> {
+    pub(crate) fn labs(&self) -> Option<Vec<&'static str>> {
         let lab_for_name = |name: &String| {
             let suite = name.split('/').next()?.to_ascii_lowercase();
             let is_match = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);

@@ -99,7 +99,7 @@ impl Source {
     /// Returns the reference solution of the course's own lab. If the course defines no lab,
     /// returns the toolkit's reference solutions. If the course defines several labs, returns an
     /// error.
-    pub fn reference(toolkit: &Toolkit) -> Result<Self> {
+    pub(crate) fn reference(toolkit: &Toolkit) -> Result<Self> {
         let references =
             Labs::all().iter().filter_map(|lab| Some(lab.folder.as_ref()?.join("reference")));
         match &references.collect::<Vec<_>>()[..] {
@@ -125,7 +125,7 @@ impl Source {
     }
 
     /// Creates a source from the prebuilt harness executable at `path`.
-    pub fn from_harness(path: &Path) -> Result<Self> {
+    pub(crate) fn from_harness(path: &Path) -> Result<Self> {
         match path.canonicalize() {
             Ok(file) if file.is_file() => Ok(Self::Harness(Executable(file))),
             _ => Err(Stop::usage(format!(
@@ -138,7 +138,11 @@ impl Source {
 
     /// Finds the single Go package in or below `folder` that matches the course's test files in
     /// `tests`. If `tests` is the submission's own folder, the submission's own tests are used.
-    pub fn find_go_upload(folder: &Path, tests: &Path, settings: &GoSettings) -> Result<Self> {
+    pub(crate) fn find_go_upload(
+        folder: &Path,
+        tests: &Path,
+        settings: &GoSettings,
+    ) -> Result<Self> {
         let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
         let course = Course::read(tests, settings, Some(&folder));
         // `tests` may also be the root of the repository, with `folder` as one of its packages.

@@ -29,7 +29,7 @@ impl Toolkit {
     /// Without that path, uses the workspace in which `grader` was built, if the executable or the
     /// current directory is inside that workspace. The next choice is a toolkit that contains this
     /// executable as `target/release/grader`. The last choice is the embedded toolkit.
-    pub fn find(explicit_root: Option<&Path>) -> Result<Self> {
+    pub(crate) fn find(explicit_root: Option<&Path>) -> Result<Self> {
         match explicit_root
             .map(Path::to_owned)
             .or_else(enclosing_workspace)
@@ -95,7 +95,7 @@ impl Toolkit {
 
     /// Returns the folder of the package that combines the reference solutions of all labs. Only a
     /// clone of the repository has this package.
-    pub fn reference_folder(&self) -> Option<PathBuf> {
+    pub(crate) fn reference_folder(&self) -> Option<PathBuf> {
         Some(self.package_folder("reference")).filter(|folder| folder.join("Cargo.toml").is_file())
     }
 

@@ -19,17 +19,17 @@ use super::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 /// Accumulates the results of the finished runs of a session.
 pub struct Collector<'a> {
     /// The aggregated results from which the report is built.
-    pub aggregate: Aggregate,
+    pub(crate) aggregate: Aggregate,
     /// The folder in which the logs of failed runs are saved.
-    pub logs: LogFolder,
+    pub(crate) logs: LogFolder,
     /// Whether a run that passes with a warning is treated as failed.
-    pub warnings_fail: bool,
+    pub(crate) warnings_fail: bool,
     /// The program and settings of the runs, which are needed to build replay commands.
-    pub origin: &'a RunOrigin,
+    pub(crate) origin: &'a RunOrigin,
     /// Writes interim reports while the session is running.
     interim: Option<InterimReporter<'a>>,
     /// The file that records every run, if this session is a shard.
-    pub part_file: Option<&'a PartFile>,
+    pub(crate) part_file: Option<&'a PartFile>,
     /// Estimates which missing runs are due to a busy machine. `None` if the session has no
     /// deadline or awards no points.
     pub(crate) forecast: Option<Forecast<'a>>,
@@ -50,7 +50,7 @@ struct TestProgress {
 
 impl<'a> Collector<'a> {
     /// Creates an empty collector for a session with `test_count` tests.
-    pub fn new(
+    pub(crate) fn new(
         aggregate: Aggregate,
         logs: LogFolder,
         origin: &'a RunOrigin,
@@ -71,7 +71,7 @@ impl<'a> Collector<'a> {
     }
 
     /// Records that the run `job` has started.
-    pub fn record_start(&mut self, job: Job) {
+    pub(crate) fn record_start(&mut self, job: Job) {
         self.test_progress[job.test].started_runs += 1;
     }
 
@@ -83,7 +83,7 @@ impl<'a> Collector<'a> {
     }
 
     /// Records the result of a finished run, and saves its log if the report refers to that log.
-    pub fn record_result(
+    pub(crate) fn record_result(
         &mut self,
         session: &Session,
         job: Job,
@@ -145,7 +145,7 @@ impl<'a> Collector<'a> {
     }
 
     /// Records the outcome of one run of an exploration.
-    pub fn record_explored_run(&mut self, outcome: &RunOutcome) {
+    pub(crate) fn record_explored_run(&mut self, outcome: &RunOutcome) {
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         self.aggregate.record(outcome);
         self.append_to_part_file(|| Line::Run(Box::new(outcome.clone())));
@@ -182,7 +182,7 @@ impl<'a> Collector<'a> {
     ///
     /// A test may be abandoned because it hangs. Its verdict is then final as soon as all of its
     /// started runs have finished.
-    pub fn take_final_verdict(
+    pub(crate) fn take_final_verdict(
         &mut self,
         session: &Session,
         job: Job,
@@ -202,7 +202,7 @@ impl<'a> Collector<'a> {
     }
 
     /// Returns the number of finished runs of the test with index `test`.
-    pub fn finished_runs(&self, test: usize) -> u64 {
+    pub(crate) fn finished_runs(&self, test: usize) -> u64 {
         self.test_progress[test].finished_runs
     }
 

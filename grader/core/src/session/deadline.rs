@@ -81,7 +81,7 @@ impl Deadline {
     }
 
     /// Returns whether no time is left for builds and runs.
-    pub fn is_expired(self) -> bool {
+    pub(crate) fn is_expired(self) -> bool {
         self.remaining().is_zero()
     }
 

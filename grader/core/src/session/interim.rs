@@ -19,7 +19,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(2);
 const INTERVAL_FACTOR: u32 = 20;
 
 /// Periodically writes a report on the runs that have finished so far.
-pub struct InterimReporter<'a> {
+pub(crate) struct InterimReporter<'a> {
     write_report: WriteReport<'a>,
     /// The report section that describes the session as a whole.
     session_info: reports::Session,
@@ -34,7 +34,7 @@ pub struct InterimReporter<'a> {
 impl<'a> InterimReporter<'a> {
     /// Creates a reporter for a session that starts at this moment. The first report is due
     /// immediately.
-    pub fn new(write_report: WriteReport<'a>, session_info: &reports::Session) -> Self {
+    pub(crate) fn new(write_report: WriteReport<'a>, session_info: &reports::Session) -> Self {
         let now = Instant::now();
         Self {
             write_report,

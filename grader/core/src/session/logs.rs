@@ -61,7 +61,7 @@ impl LogFolder {
     }
 
     /// Returns the path of the log folder, or `None` if no log has been saved.
-    pub fn folder_if_used(&self) -> Option<&Path> {
+    pub(crate) fn folder_if_used(&self) -> Option<&Path> {
         self.has_logs.then_some(self.folder.as_path())
     }
 
@@ -72,7 +72,7 @@ impl LogFolder {
 
     /// Writes the log of a failed run of `test` to `file`. Next to the log, also saves the run's
     /// timeline and files (see [`EvidenceStore`]), and any HTML pages from the course's tester.
-    pub fn save(&mut self, test: &str, file: &Path, result: &RunResult) {
+    pub(crate) fn save(&mut self, test: &str, file: &Path, result: &RunResult) {
         if self.hidden_tests.is_match(test) {
             return;
         }
@@ -92,7 +92,7 @@ impl LogFolder {
 
     /// Returns the error message for the first log that could not be written, so that the report
     /// can include it.
-    pub fn write_error(&self) -> Option<&str> {
+    pub(crate) fn write_error(&self) -> Option<&str> {
         self.write_error.as_deref()
     }
 }
@@ -104,7 +104,7 @@ pub fn page_files(log: &Path) -> impl Iterator<Item = PathBuf> {
 }
 
 /// Returns the file name, without extension, for the output files of the run of `test` with `seed`.
-pub fn run_file_stem(test: &str, seed: u64) -> String {
+pub(crate) fn run_file_stem(test: &str, seed: u64) -> String {
     let test = test.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', ".");
     format!("{test}-{seed}")
 }

@@ -99,7 +99,7 @@ pub struct PlannedTest {
     /// Full ID of the test.
     pub id: String,
     /// The contract that the submission must implement for this test, if any.
-    pub contract: Option<String>,
+    pub(crate) contract: Option<String>,
     /// Limits that override the test's default limits.
     pub limit_overrides: Limits,
     /// The clock on which the test runs.
@@ -107,7 +107,7 @@ pub struct PlannedTest {
     /// The machine resources that the process of one run may use.
     pub allowance: Allowance,
     /// The load that one run puts on the machine.
-    pub load: Load,
+    pub(crate) load: Load,
 }
 
 /// The placeholder test ID for runs that execute a scenario.
@@ -193,7 +193,7 @@ impl Session {
     }
 
     /// Returns how many runs of the test with index `test` this shard executes.
-    pub fn planned_runs(&self, test: usize) -> u64 {
+    pub(crate) fn planned_runs(&self, test: usize) -> u64 {
         self.shard.runs(test, self.count)
     }
 

@@ -27,7 +27,7 @@ impl PartFile {
     }
 
     /// Appends `line` to the part file, unless an earlier write has failed.
-    pub fn append(&self, line: Line) {
+    pub(crate) fn append(&self, line: Line) {
         let mut error = self.error.borrow_mut();
         if error.is_none() {
             *error = self.writer.add(line).err();

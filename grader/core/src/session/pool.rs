@@ -15,7 +15,7 @@ use super::control::check_machine;
 use super::repeat::{self, RetryState};
 
 /// A source of runs for the worker pool.
-pub trait RunSource: Sync {
+pub(crate) trait RunSource: Sync {
     /// Identifies one run.
     type Job: Clone + Send;
 
@@ -58,17 +58,17 @@ pub trait RunSource: Sync {
 
 /// The clock and resources for repeating a run whose first attempt gave no verdict, because the run
 /// needs another clock.
-pub struct FallbackClock<'a> {
+pub(crate) struct FallbackClock<'a> {
     /// The clock on which the run is repeated.
-    pub clock: Clock,
+    pub(crate) clock: Clock,
     /// Number of shares of the machine's capacity that the repeated run needs.
-    pub share: usize,
+    pub(crate) share: usize,
     /// The machine resources that the process of the repeated run may use.
-    pub allowance: &'a Allowance,
+    pub(crate) allowance: &'a Allowance,
 }
 
 /// A run that has finished, possibly after several attempts.
-pub struct FinishedRun {
+pub(crate) struct FinishedRun {
     /// The result that is reported for the run. The results of its other attempts are discarded.
     pub result: RunResult,
     /// Total CPU time of all attempts. This includes retries, and the simulated attempt of a run
@@ -79,7 +79,7 @@ pub struct FinishedRun {
 }
 
 /// A message from a worker about a run. A cancelled run never produces a `Finished` message.
-pub type Message<J> = parallel::Message<J, FinishedRun>;
+pub(crate) type Message<J> = parallel::Message<J, FinishedRun>;
 
 /// Maximum number of unread messages. Workers block when this limit is reached.
 const MAX_PENDING_MESSAGES: usize = 64;
@@ -90,7 +90,7 @@ const MAX_PENDING_MESSAGES: usize = 64;
 /// At most `workers` runs execute concurrently, and each run must first acquire shares of the
 /// machine through `holder`. The CPU time of every attempt is added to `holder`, even if the run is
 /// cancelled.
-pub fn run_all<W: RunSource>(
+pub(crate) fn run_all<W: RunSource>(
     work: &W,
     workers: u64,
     holder: &Holder<'_>,

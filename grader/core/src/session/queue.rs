@@ -14,7 +14,7 @@ pub struct Job {
 
 /// The priority of a test's next run in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Priority {
+pub(crate) enum Priority {
     /// The test runs in its normal position in the queue order.
     Normal,
     /// The test has hung, and has never passed. It runs only after the other tests have had

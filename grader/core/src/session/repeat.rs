@@ -59,7 +59,7 @@ const NONDETERMINISM_NOTE: &str = "a second run with the same seed passed, and t
 
 /// The state for retrying the failed runs of one test.
 #[derive(Debug, Default)]
-pub struct RetryState {
+pub(crate) struct RetryState {
     /// Maximum number of runs whose result may be replaced by a retry.
     max_replacements: u64,
     /// Whether the test spawns programs. The judge cannot see when such a program is killed.
@@ -80,7 +80,7 @@ pub struct RetryState {
 
 impl RetryState {
     /// Creates the retry state for a test with `count` runs.
-    pub fn new(count: u64, starts_programs: bool) -> Self {
+    pub(crate) fn new(count: u64, starts_programs: bool) -> Self {
         Self {
             max_replacements: BASE_REPLACEMENT_LIMIT + count / 10,
             starts_programs,
@@ -89,13 +89,13 @@ impl RetryState {
     }
 
     /// Returns the number of runs whose result was replaced by the result of a retry.
-    pub fn replaced_runs(&self) -> u64 {
+    pub(crate) fn replaced_runs(&self) -> u64 {
         self.disturbed_runs.load(Relaxed).min(self.max_replacements)
     }
 
     /// Returns the final result of a run whose first attempt produced `first`. Calls `retry` to
     /// execute the same run again if necessary.
-    pub fn final_result(
+    pub(crate) fn final_result(
         &self,
         first: RunResult,
         mut retry: impl FnMut() -> RunResult,

@@ -13,11 +13,11 @@ use super::forecast::Forecast;
 #[derive(Clone, Copy)]
 pub(crate) struct MissingRuns<'a> {
     /// The plan of the session.
-    pub session: &'a Session,
+    pub(crate) session: &'a Session,
     /// The results of the runs that were executed.
     pub(crate) collector: &'a Collector<'a>,
     /// The time by which the session had to finish, if any.
-    pub deadline: Option<Deadline>,
+    pub(crate) deadline: Option<Deadline>,
 }
 
 impl MissingRuns<'_> {

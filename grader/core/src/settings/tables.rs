@@ -36,20 +36,20 @@ pub struct BuildSettings {
     pub changes: BTreeMap<String, TestChange>,
     /// IDs of the suites that appear in `suite`, `[suites]` or `[points.suites]`.
     #[serde(skip)]
-    pub mentioned_suites: BTreeSet<String>,
+    pub(crate) mentioned_suites: BTreeSet<String>,
 }
 
 /// The changes that a settings file makes to the definition of one suite or test.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TestChange {
     /// The scenario to run, if this change adds a new test.
-    pub scenario: Option<Scenario>,
+    pub(crate) scenario: Option<Scenario>,
     /// The description of the test that runs the scenario.
-    pub description: Option<String>,
+    pub(crate) description: Option<String>,
     /// New values for the named limits of the suite or test, by limit name.
     pub limits: BTreeMap<String, LimitValue>,
     /// Whether the test was added by the submission's author instead of the course.
-    pub is_from_submission: bool,
+    pub(crate) is_from_submission: bool,
 }
 
 /// The value of a named limit, from 0 to one billion.
@@ -121,19 +121,19 @@ pub struct PointSettings {
     /// What happens if `grader` cannot check a safety property, because it cannot interpret the
     /// submission's messages. With `warn` (default), the test still gives its points. With
     /// `withhold`, the test gives no points.
-    pub unobserved: Option<Unobserved>,
+    pub(crate) unobserved: Option<Unobserved>,
     /// Whether a failed test without points costs points in `raft-plus`, `snapshots`, `kv` and
     /// `mapreduce-plus`, and whether a safety violation in these suites always costs points.
     /// Default: `true`.
-    pub deduct_for_violations: Option<bool>,
+    pub(crate) deduct_for_violations: Option<bool>,
     /// The maximum score of the lab in `grader class`. Set it above the points of the tests if a
     /// part of the lab is graded by hand, and below them if some tests give extra credit. Default:
     /// the points of the tests.
     pub maximum: Option<Points>,
     /// Points for each suite, by suite ID.
-    pub suites: BTreeMap<String, Points>,
+    pub(crate) suites: BTreeMap<String, Points>,
     /// Points for each test, by full test ID.
-    pub tests: BTreeMap<String, Points>,
+    pub(crate) tests: BTreeMap<String, Points>,
 }
 
 /// The `[late]` settings, which specify the deadline and the penalty for late submissions.
@@ -143,7 +143,7 @@ pub struct LateSettings {
     /// The deadline, such as `2026-03-01 23:59`. On Gradescope, the assignment's due date overrides
     /// this value, unless the value includes a time zone or `time-zone` is set.
     #[serde(deserialize_with = "deserialize_due_time")]
-    pub due: Option<Moment>,
+    pub(crate) due: Option<Moment>,
     /// Time zone for times that do not specify a zone, such as `America/New_York`. Default: the
     /// time zone of the machine that first graded the class.
     #[serde(deserialize_with = "deserialize_text")]
@@ -153,7 +153,7 @@ pub struct LateSettings {
     pub date_order: Option<DateOrder>,
     /// Maximum number of days that a submission may be late. After that, the submission gets no
     /// points.
-    pub days: Option<u64>,
+    pub(crate) days: Option<u64>,
     /// Percentage of the points that is deducted per late day. A partial day counts as a full day.
     pub penalty: Option<Percent>,
     /// Number of late days without a penalty that each student gets. All labs of the semester share
@@ -196,7 +196,7 @@ pub struct HistorySettings {
     /// Do not store any sessions, like `--no-history`.
     pub off: bool,
     /// Folder that stores the sessions. See `--history`.
-    pub folder: Option<PathBuf>,
+    pub(crate) folder: Option<PathBuf>,
     /// Number of days to keep a session. Default: 90.
     pub(crate) keep_days: Option<u32>,
     /// Number of sessions to keep for each submission. Default: 200.
@@ -205,7 +205,7 @@ pub struct HistorySettings {
 
 impl HistorySettings {
     /// Returns how many sessions are retained and for how long. Unset values get their defaults.
-    pub fn retention(&self) -> Retention {
+    pub(crate) fn retention(&self) -> Retention {
         let default = Retention::default();
         Retention {
             max_days: self.keep_days.unwrap_or(default.max_days),
@@ -223,7 +223,7 @@ impl HistorySettings {
 pub struct ResultSettings {
     /// Format of each test's output: `text`, `ansi` or `md`.
     #[serde(deserialize_with = "word")]
-    pub output: Option<TestOutput>,
+    pub(crate) output: Option<TestOutput>,
     /// Rank submissions by CPU time and number of RPCs.
     pub(crate) leaderboard: bool,
     /// Regular expressions that select tests. Students see the results of these tests only after
@@ -250,21 +250,21 @@ pub enum TestOutput {
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct AssignmentSettings {
     /// The classroom's name.
-    pub classroom: Option<String>,
+    pub(crate) classroom: Option<String>,
     /// The assignment's name.
-    pub assignment: Option<String>,
+    pub(crate) assignment: Option<String>,
     /// Type of the assignment: `individual` (default) or `group`.
     pub(crate) assignment_type: Option<String>,
     /// Owner of the repository.
-    pub owner: Option<String>,
+    pub(crate) owner: Option<String>,
     /// The git tag of the submission: `submit/…`.
-    pub submission: Option<String>,
+    pub(crate) submission: Option<String>,
     /// URL of the graded commit.
-    pub commit: Option<String>,
+    pub(crate) commit: Option<String>,
     /// The release's URL.
-    pub release: Option<String>,
+    pub(crate) release: Option<String>,
     /// The review's URL.
-    pub review: Option<String>,
+    pub(crate) review: Option<String>,
 }
 
 /// The `[class]` settings for the command `grader class`.
@@ -322,20 +322,20 @@ pub struct ClassSettings {
 pub struct TestSettings {
     /// The limits for each run of the test.
     #[serde(skip)]
-    pub run_limits: Limits,
+    pub(crate) run_limits: Limits,
     /// New values for the limits inside the test, such as `{ idle-rpcs = 80 }`.
     /// `grader list --steps` prints the names of these limits.
-    pub limits: BTreeMap<String, LimitValue>,
+    pub(crate) limits: BTreeMap<String, LimitValue>,
     /// A script of faults and commands, in the format that `grader explore` prints. `grader` adds a
     /// test that runs this scenario. The table's name gives the ID of the new test.
     #[serde(deserialize_with = "deserialize_text")]
-    pub scenario: Option<Scenario>,
+    pub(crate) scenario: Option<Scenario>,
     /// A one-line description of the test that `scenario` defines.
-    pub description: Option<String>,
+    pub(crate) description: Option<String>,
     /// Points of the test, as in `[points.tests]`.
-    pub points: Option<Points>,
+    pub(crate) points: Option<Points>,
     /// Hide the test's result from students.
-    pub hidden: bool,
+    pub(crate) hidden: bool,
 }
 
 /// Settings for one suite.
@@ -345,11 +345,11 @@ pub struct TestSettings {
 pub struct SuiteSettings {
     /// The limits for each test of the suite.
     #[serde(skip)]
-    pub run_limits: Limits,
+    pub(crate) run_limits: Limits,
     /// New values for the limits inside the suite's tests, such as `{ agreement-s = 20 }`.
     /// `grader list --steps` prints the names of these limits.
-    pub limits: BTreeMap<String, LimitValue>,
+    pub(crate) limits: BTreeMap<String, LimitValue>,
     /// Time budget, in seconds, for running each test of the suite once. A suite that takes longer
     /// is marked as slow.
-    pub budget: Option<Seconds>,
+    pub(crate) budget: Option<Seconds>,
 }

@@ -50,8 +50,8 @@ impl SubmissionKind {
 /// Finds the submissions in a folder for `class-import-export`, and combines incomplete
 /// submissions with a starter.
 pub struct Finder {
-    pub kind: SubmissionKind,
-    pub starters: Starters,
+    pub(crate) kind: SubmissionKind,
+    pub(crate) starters: Starters,
     /// Computes the digest (content hash) that identifies a submission in the records of a class.
     pub digest: Box<dyn Fn(&Source) -> String + Send + Sync>,
     /// Whether a server package inside another server package counts as a submission.

@@ -43,7 +43,7 @@ impl File {
     }
 
     /// Creates an executable file.
-    pub fn new_executable(path: impl Into<String>, contents: impl Into<Vec<u8>>) -> Self {
+    pub(crate) fn new_executable(path: impl Into<String>, contents: impl Into<Vec<u8>>) -> Self {
         Self { executable: true, ..Self::new(path, contents) }
     }
 }
@@ -69,7 +69,7 @@ pub struct PackageSpec<'a> {
 
 impl<'a> PackageSpec<'a> {
     /// Describes a package in Rust that has tests and a dev container, and an empty `Cargo.lock`.
-    pub fn in_rust(labs: Labs, name: &'a str) -> Self {
+    pub(crate) fn in_rust(labs: Labs, name: &'a str) -> Self {
         Self {
             labs,
             name,

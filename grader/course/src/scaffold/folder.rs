@@ -98,7 +98,7 @@ fn create_temp_dir(folder: &Path) -> io::Result<TempDir> {
 }
 
 /// Writes `file` under `root`, and creates its parent folders.
-pub fn write(root: &Path, file: &File) -> io::Result<()> {
+pub(crate) fn write(root: &Path, file: &File) -> io::Result<()> {
     let target = root.join(&file.path);
     fs::create_dir_all(target.parent().unwrap_or(root))?;
     fs::write(&target, &file.contents)?;

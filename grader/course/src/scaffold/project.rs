@@ -84,7 +84,7 @@ impl Project {
 
     /// Returns the project's labs, or `None` for a Go course, which uses none of the toolkit's
     /// labs.
-    pub fn labs(&self) -> Option<Labs> {
+    pub(crate) fn labs(&self) -> Option<Labs> {
         match self.kind {
             ProjectKind::Rust(labs) | ProjectKind::Servers(labs, _) => Some(labs),
             ProjectKind::GoCourse => None,

@@ -103,7 +103,7 @@ impl Environment<'_> {
 
     /// Runs the tests like [`grade`](Self::grade), for a submission whose `harness` is already
     /// built.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         source: &Source,
         harness: &Harness,

@@ -47,7 +47,7 @@ pub struct TaskContext<'a> {
     /// command.
     pub cancel: &'a CancelToken,
     /// The handle through which the task acquires its share of the machine's capacity.
-    pub holder: &'a Holder<'a>,
+    pub(crate) holder: &'a Holder<'a>,
 }
 
 /// Returns how many submissions are processed concurrently. Even a machine with one core processes

@@ -17,7 +17,7 @@ use crate::plan::course::Course;
 use crate::terminal::Activity;
 
 /// A map from file paths to file contents.
-pub type Files = BTreeMap<PathBuf, Vec<u8>>;
+pub(crate) type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// The files that a course needs on another machine, in addition to the course's folder.
 #[derive(Debug, Default)]

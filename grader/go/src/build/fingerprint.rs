@@ -16,7 +16,7 @@ use crate::settings::{Disputes, Violations};
 impl GoBuilder<'_> {
     /// Returns the settings and versions that a result depends on, as pairs of name and value. The
     /// submission, the plan and the seed are not included.
-    pub fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
+    pub(crate) fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
         let mut hash = Sha256::new();
         for lab_course in course.each() {
             let lab = read_course_lab(&lab_course)?;

@@ -55,7 +55,7 @@ func TestChild(t *testing.T) {
 impl GoBuilder<'_> {
     /// Checks the machine by building and running a known-good sample lab. A failure is reported as
     /// the machine's fault.
-    pub fn trial(&self) -> Result<()> {
+    pub(crate) fn trial(&self) -> Result<()> {
         self.trial_with(Clock::Sim, 1)
     }
 

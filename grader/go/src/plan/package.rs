@@ -36,7 +36,7 @@ pub struct GoPackage {
 
 impl GoPackage {
     /// Creates a submission that consists of one package, with the race detector disabled.
-    pub fn new(folder: PathBuf, root: Option<PathBuf>, course: Option<Course>) -> Self {
+    pub(crate) fn new(folder: PathBuf, root: Option<PathBuf>, course: Option<Course>) -> Self {
         Self {
             folder,
             root,

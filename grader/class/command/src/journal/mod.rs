@@ -29,7 +29,7 @@ pub const JOURNAL_FILE: &str = "journal.jsonl";
 
 /// The journal file of a class, opened for appending.
 #[derive(Debug)]
-pub struct Journal {
+pub(crate) struct Journal {
     path: PathBuf,
     file: File,
     /// Byte offset at which the next line is written.
@@ -139,7 +139,11 @@ impl Journal {
     /// # Errors
     /// Fails if the journal cannot be read or written, is damaged, or was created with different
     /// settings.
-    pub fn open(folder: &Path, params: &mut GradingParams, seed_given: bool) -> Result<Self> {
+    pub(crate) fn open(
+        folder: &Path,
+        params: &mut GradingParams,
+        seed_given: bool,
+    ) -> Result<Self> {
         let path = folder.join(JOURNAL_FILE);
         let io_error = |action: &str, error: io::Error| {
             Stop::new(

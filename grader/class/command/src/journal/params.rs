@@ -27,9 +27,9 @@ const SELECTION_SETTINGS: [&str; 6] =
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct GradingParams {
     /// The schema identifier of the journal, which is [`SCHEMA`] for a new journal.
-    pub schema: String,
+    pub(crate) schema: String,
     /// The base seed of all test runs.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// All settings other than the seed that affect a test result, keyed by the name of the flag or
     /// setting.
     pub settings: BTreeMap<String, String>,
@@ -112,7 +112,7 @@ impl GradingParams {
     }
 
     /// Creates the parameters for a new journal from `seed` and `settings`.
-    pub fn new(seed: u64, settings: BTreeMap<String, String>) -> Self {
+    pub(crate) fn new(seed: u64, settings: BTreeMap<String, String>) -> Self {
         Self { schema: SCHEMA.to_owned(), seed, settings, is_binding: false, other_grader: None }
     }
 }

@@ -15,7 +15,7 @@ impl Answers {
     ///
     /// Earlier versions of the grader stored one answer for all of these questions. The ID of that
     /// answer is the hash of `former_facts`.
-    pub fn combine(&self, parts: &[Question], former_facts: &[&str]) -> CombinedQuestion {
+    pub(crate) fn combine(&self, parts: &[Question], former_facts: &[&str]) -> CombinedQuestion {
         let former_id = id_of(former_facts);
         let is_new = |part: &&Question| !self.stored_records.contains_key(&part.id);
         let shown_id = combined_id(parts.iter().filter(is_new));

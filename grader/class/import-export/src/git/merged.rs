@@ -24,7 +24,11 @@ type ChangeCounts = BTreeMap<u64, usize>;
 /// Finds the commit that merged the branch `tip` into `head`, by comparing the changed lines.
 /// Returns the ID of the first commit in the history of `head` that completes the branch's changes.
 /// Returns `None` if some of the changes were never applied.
-pub fn find_merging_commit(repository: &Repository, head: &str, tip: &str) -> Option<String> {
+pub(crate) fn find_merging_commit(
+    repository: &Repository,
+    head: &str,
+    tip: &str,
+) -> Option<String> {
     let mut missing = ChangeCounts::new();
     let add = |_: &str, change| *missing.entry(change).or_default() += 1;
     let is_complete =

@@ -70,7 +70,7 @@ pub struct SearchResult<S> {
 
 impl<S> SearchResult<S> {
     /// Returns `true` if at least one submission was found.
-    pub fn has_any(&self) -> bool {
+    pub(crate) fn has_any(&self) -> bool {
         self.found.iter().any(|entry| entry.package.is_ok())
     }
 }

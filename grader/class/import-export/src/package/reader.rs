@@ -34,7 +34,7 @@ pub struct UploadContents<S> {
     pub folder: PathBuf,
     /// The folder that the student uploaded. It equals `folder`, unless `folder` is a copy in which
     /// some files were replaced by alternative versions.
-    pub original_folder: PathBuf,
+    pub(crate) original_folder: PathBuf,
     /// The packages in the upload, starting with the most likely package. If there are none,
     /// contains one entry with the reason.
     pub found: Vec<Found<S>>,

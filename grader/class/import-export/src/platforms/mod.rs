@@ -16,7 +16,7 @@ pub(crate) use canvas::gradebook::title as canvas_title;
 
 /// All supported platforms. If two platforms can parse the same file name, the first platform in
 /// this list is used.
-pub static ALL: [&Platform; 4] =
+pub(crate) static ALL: [&Platform; 4] =
     [&moodle::PLATFORM, &canvas::PLATFORM, &gradescope::PLATFORM, &pattern::PLATFORM];
 
 /// Returns the importers of all platforms that can import grades, sorted by name.
@@ -43,7 +43,7 @@ pub const fn importer(id: class::Platform) -> &'static Importer {
 
 /// Parses the submission status and the extended deadline from a student's `cells` in the student
 /// list. Returns `None` if the list is not from a platform that provides a status.
-pub fn status(cells: &CellsByHeading) -> Option<(SubmissionStatus, Option<Moment>)> {
+pub(crate) fn status(cells: &CellsByHeading) -> Option<(SubmissionStatus, Option<Moment>)> {
     ALL.iter().find_map(|platform| (platform.parse_status)(cells))
 }
 

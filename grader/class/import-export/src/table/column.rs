@@ -115,7 +115,7 @@ impl Column {
     }
 
     /// Returns the standard heading for this kind of column.
-    pub fn heading(self) -> &'static str {
+    pub(crate) fn heading(self) -> &'static str {
         let names = HEADINGS.iter().find(|(column, _)| *column == self);
         names.and_then(|(_, names)| names.split(' ').next()).unwrap_or_default()
     }
@@ -129,7 +129,7 @@ impl Column {
 
 /// Returns `true` if `cell` is empty or is a placeholder for a missing value, such as Moodle's
 /// dash.
-pub fn is_blank(cell: &str) -> bool {
+pub(crate) fn is_blank(cell: &str) -> bool {
     matches!(&*cell.to_lowercase(), "" | "-" | "–" | "—" | "--" | "n/a" | "na" | "none" | "null")
 }
 
@@ -138,7 +138,7 @@ pub fn is_blank(cell: &str) -> bool {
 ///
 /// An unambiguous date such as `21/12/2026` determines the order of day and month for the other
 /// dates.
-pub fn times(
+pub(crate) fn times(
     cells: &[(String, &str)],
     calendar: &Calendar,
     meaning: Meaning,
@@ -179,7 +179,7 @@ pub(crate) fn times_near(
 
 /// Parses a column of deadlines like [`times`]. A cell may also be an extension such as `+2 days`,
 /// which is added to the deadline of the class (`due`).
-pub fn deadlines(
+pub(crate) fn deadlines(
     cells: &[(String, &str)],
     calendar: &Calendar,
     due: Option<&ZonedDateTime>,

@@ -49,7 +49,7 @@ impl Table {
     ///
     /// # Errors
     /// Returns a one-line description of the problem, which does not include the file name.
-    pub fn read(file: &Path) -> Result<Self> {
+    pub(crate) fn read(file: &Path) -> Result<Self> {
         let (grids, remarks) = grid::read(file)?;
         Self::from_grids(grids, remarks)
     }
@@ -242,12 +242,12 @@ impl Table {
     }
 
     /// Returns the indices of all columns whose heading has the meaning `column`.
-    pub fn all(&self, column: Column) -> impl Iterator<Item = usize> + Clone {
+    pub(crate) fn all(&self, column: Column) -> impl Iterator<Item = usize> + Clone {
         (0..self.meanings.len()).filter(move |index| self.meanings[*index] == Some(column))
     }
 
     /// Returns the indices of the columns that identify the student of a row.
-    pub fn identifying(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn identifying(&self) -> impl Iterator<Item = usize> {
         (0..self.meanings.len())
             .filter(|index| self.meanings[*index].is_some_and(Column::identifies))
     }
@@ -259,13 +259,13 @@ impl Table {
 
     /// Returns the index of the column with the standard heading for `column`. If there is none,
     /// returns the first column with a synonymous heading.
-    pub fn first(&self, column: Column) -> Option<usize> {
+    pub(crate) fn first(&self, column: Column) -> Option<usize> {
         self.exactly(column).or_else(|| self.all(column).next())
     }
 
     /// Returns the cell of `row` in the [`first`](Self::first) column with the meaning `column`.
     /// Returns `None` if there is no such column or the cell is empty.
-    pub fn cell<'a>(&self, row: &'a Row, column: Column) -> Option<&'a str> {
+    pub(crate) fn cell<'a>(&self, row: &'a Row, column: Column) -> Option<&'a str> {
         self.first(column).map(|index| row.cells[index].as_str()).filter(|cell| !cell.is_empty())
     }
 
@@ -297,7 +297,7 @@ impl Table {
     }
 
     /// Returns the name of the student in `row`, if the row has a name.
-    pub fn name(&self, row: &Row) -> Option<String> {
+    pub(crate) fn name(&self, row: &Row) -> Option<String> {
         let parts = [Column::FirstName, Column::LastName].map(|part| self.cell(row, part));
         let joined = || Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
         let name = self.cell(row, Column::Name).map(str::to_owned).or_else(joined);

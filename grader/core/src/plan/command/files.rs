@@ -47,7 +47,7 @@ impl ServerSpec {
 
     /// Returns the files that can affect the test results. Documents are excluded, so that editing
     /// a lab report does not change the submission.
-    pub fn relevant_files(&self) -> Files {
+    pub(crate) fn relevant_files(&self) -> Files {
         let mut files = self.files();
         files.taken.retain(|path, _| !has_extension(path, &DOCUMENT_EXTENSIONS));
         files

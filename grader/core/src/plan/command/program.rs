@@ -31,7 +31,7 @@ const SYSTEM_FOLDERS: [&str; 2] = ["/usr", "/bin"];
 
 /// A command whose program has been located on this machine.
 pub struct ResolvedCommand {
-    pub command: NodeCommand,
+    pub(crate) command: NodeCommand,
     /// The files and folders that the command may read.
     pub readable_paths: Vec<PathBuf>,
     /// The program name as written in the command, if a different program is started instead.
