@@ -58,6 +58,7 @@ use crate::{ClientEnd, Knobs, Name, Server};
 pub struct Network(Arc<NetworkState>);
 
 /// The state that all clones of a `Network` share.
+#[derive(Default)]
 pub(crate) struct NetworkState {
     pub(crate) knobs: Knobs,
     reliable: AtomicBool,
@@ -83,11 +84,7 @@ impl Network {
             knobs,
             reliable: AtomicBool::new(true),
             long_delays: AtomicBool::new(knobs.long_delays),
-            long_reordering: AtomicBool::new(false),
-            counters: Counters::default(),
-            routing_table: Mutex::default(),
-            questions: Mutex::default(),
-            rng: Mutex::default(),
+            ..NetworkState::default()
         }))
     }
 

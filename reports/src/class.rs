@@ -89,11 +89,12 @@ pub struct Class {
 }
 
 /// The grading status of a submission.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
     /// The tests were run on the submission.
+    #[default]
     Graded,
     /// The time limit expired before all tests had run.
     OutOfTime,
@@ -131,7 +132,7 @@ impl std::fmt::Display for Status {
 }
 
 /// The grading result of one submission in the class summary.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Row {
     /// ID of the submission. This is either its folder, relative to the class folder, or the ID
@@ -253,31 +254,7 @@ impl Row {
     pub fn new(id: &str) -> Self {
         Self {
             id: id.to_owned(),
-            name: None,
-            columns: BTreeMap::new(),
-            path: String::new(),
-            handed_in: HandedIn::default(),
-            status: Status::Graded,
-            provisional: None,
-            questions: Vec::new(),
-            is_outdated: false,
-            reason: None,
-            score: Score::default(),
-            unrounded: None,
-            earned: None,
-            hand_graded: None,
-            days_late: None,
-            grace: None,
-            hand_ins: Vec::new(),
-            suites: Vec::new(),
-            tests: TestCounts::default(),
-            runs: 0,
-            failed_runs: 0,
-            flaky: Vec::new(),
-            confinement: None,
-            notes: Vec::new(),
-            wall_s: 0.0,
-            reports: String::new(),
+            ..Self::default()
         }
     }
 

@@ -16,7 +16,7 @@ use crate::sample::{Series, micros_to_seconds, seconds_to_micros, spread_in_seco
 pub(crate) const OVER_CAP: usize = 10;
 
 /// Tracks the iteration times of one group of suites that share a time limit.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct IterationTimes {
     shared_limit: Together,
     suites: Vec<String>,
@@ -68,14 +68,7 @@ impl IterationTimes {
     fn new(together: Together) -> Self {
         Self {
             shared_limit: together,
-            suites: Vec::new(),
-            runs_per_iteration: 0,
-            open: BTreeMap::new(),
-            ended: 0,
-            unmeasured: 0,
-            overrun_count: 0,
-            earliest_overruns: BTreeMap::new(),
-            durations: Series::default(),
+            ..Self::default()
         }
     }
 

@@ -6,7 +6,7 @@ use protocol::FailureKind;
 use serde::{Deserialize, Serialize};
 
 /// The overall result of a test, computed from all its runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum TestVerdict {
@@ -22,6 +22,7 @@ pub enum TestVerdict {
     NotImplemented,
     /// No run was executed, or the verdict may depend on a run that produced no result or passed
     /// only in a second attempt. This verdict never counts as a pass.
+    #[default]
     Undetermined,
 }
 

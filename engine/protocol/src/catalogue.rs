@@ -25,7 +25,7 @@ pub struct TestInfo {
 }
 
 /// A time limit that applies to several suites together.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Together {
     /// The name of the shared limit. All suites that share the limit use the same name.
     pub name: String,
@@ -41,7 +41,7 @@ impl fmt::Display for Together {
 }
 
 /// The description of one suite in the catalogue.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct SuiteInfo {
     /// The suite's ID, such as `part2`.

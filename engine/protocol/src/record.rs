@@ -9,12 +9,13 @@ use serde::{Deserialize, Serialize};
 use crate::{Cause, Clock, Failure, NotObserved, Request, Warning};
 
 /// Whether a run passed or failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// The run met all expectations of the test.
     Pass,
     /// The run did not meet at least one expectation of the test.
+    #[default]
     Fail,
 }
 
@@ -113,7 +114,7 @@ impl LogFocus {
 }
 
 /// The result of one run, which the harness sends to the grader.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Record {
     /// The [`PROTOCOL`](crate::PROTOCOL) version of the harness.
@@ -213,29 +214,7 @@ impl Record {
             seed: request.seed,
             clock: request.clock,
             verdict: Verdict::Pass,
-            failure: None,
-            final_failure: None,
-            log_focus: None,
-            cause: None,
-            is_replacement: false,
-            is_unsupported: false,
-            keeps_points: false,
-            was_paced: false,
-            warnings: Vec::new(),
-            watched: Vec::new(),
-            history: Vec::new(),
-            situations: Vec::new(),
-            leads: BTreeSet::new(),
-            virtual_s: 0.0,
-            wall_s: 0.0,
-            cpu_s: 0.0,
-            servers: 0,
-            rpcs: 0,
-            bytes: 0,
-            commits: 0,
-            lacks_log: false,
-            steps: 0,
-            trace_hash: String::new(),
+            ..Self::default()
         }
     }
 

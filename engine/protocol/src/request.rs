@@ -9,10 +9,11 @@ use crate::probe::Probe;
 use crate::{Limits, Locks, PROTOCOL};
 
 /// The clock that a run uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Clock {
     /// Simulated time. Sleeping takes no real time, and the same seed gives the same run.
+    #[default]
     Sim,
     /// Wall-clock time, with real OS threads.
     Real,
@@ -47,7 +48,7 @@ impl Default for Policy {
 }
 
 /// The parameters of one run, which the grader sends to the harness.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Request {
     /// The [`PROTOCOL`] version of the sender.
     pub protocol: u32,
@@ -116,19 +117,7 @@ impl Request {
             test: test.into(),
             seed,
             clock: Clock::Sim,
-            policy: Policy::default(),
-            vlevel: 0,
-            trace: None,
-            scenario: None,
-            order: None,
-            core: None,
-            schedule: None,
-            node: None,
-            command: None,
-            locks: None,
-            limits: Limits::default(),
-            named_limits: BTreeMap::new(),
-            probe: None,
+            ..Self::default()
         }
     }
 }

@@ -31,7 +31,7 @@ pub struct Judge {
 }
 
 /// A program that contains a submission, and the settings for starting it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Program {
     /// Path of the executable that contains the submission.
     pub path: PathBuf,
@@ -99,18 +99,8 @@ impl Program {
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self {
             path: path.into(),
-            judge: None,
-            linked_judge: None,
-            adjustments: Arc::default(),
-            command: None,
             args: vec!["run".into()],
-            env: Vec::new(),
-            sources: Vec::new(),
-            sandbox: None,
-            network: false,
-            program_folders: None,
-            observer: None,
-            fork_servers: ForkServers::default(),
+            ..Self::default()
         }
     }
 

@@ -1,6 +1,6 @@
 //! Presents the style findings as a suite with one test for each rule.
 
-use protocol::{Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
+use protocol::{Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo};
 
 use crate::{Findings, Rule};
 
@@ -25,17 +25,10 @@ pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
         id: ID.to_owned(),
         title: "Code style".to_owned(),
         course: "COMP385".to_owned(),
-        budget_s: 0.0,
-        together: None,
-        clock: None,
-        effort: Weight::Normal,
         kind: SuiteKind::Reads,
-        processes: false,
-        nodes: false,
-        deducts_for_violations: false,
-        needs: None,
         implemented: true,
         tests: Rule::ALL.map(test).to_vec(),
+        ..SuiteInfo::default()
     }
 }
 

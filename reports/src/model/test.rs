@@ -12,7 +12,7 @@ use crate::units::is_zero;
 use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
 /// The results of all runs of one test.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct TestReport {
@@ -155,41 +155,9 @@ impl TestReport {
             course_name: test.course_name.clone(),
             description: test.description.clone(),
             points: test.points,
-            deducts_for_violations: false,
-            deducts_for_failures: false,
-            has_unchecked_raft: false,
             limits: test.limits,
-            verdict: TestVerdict::Undetermined,
-            score: None,
-            second_opinion: None,
             planned,
-            excused_runs: 0,
-            given_up: false,
-            runs: 0,
-            failed: 0,
-            errors: 0,
-            disturbed_runs: 0,
-            real_clock_runs: 0,
-            real_clock_failures: 0,
-            replaced_runs: 0,
-            unsafe_runs: 0,
-            charges_unsafe_runs: false,
-            paced_runs: 0,
-            failure_rate: None,
-            virtual_s: None,
-            wall_s: None,
-            cpu_s: None,
-            rpcs: None,
-            bytes: None,
-            commits: None,
-            servers: 0,
-            properties: Vec::new(),
-            warnings: Vec::new(),
-            warned_seed: None,
-            failures: Vec::new(),
-            unlisted_failures: 0,
-            passed_run: None,
-            sampled_runs: Vec::new(),
+            ..Self::default()
         }
     }
 

@@ -1,7 +1,7 @@
 //! Defines the exploration suite. No harness contains this suite, because the grader itself
 //! generates its random scenarios.
 
-use protocol::{Catalogue, Clock, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
+use protocol::{Catalogue, Clock, Limits, SuiteInfo, SuiteKind, TestInfo};
 
 use crate::exit::{NO_TESTS, Result, Stop};
 use crate::lab::{LAB_FILE, Lab, Labs, RAFT};
@@ -67,15 +67,12 @@ pub(super) fn suite_for_lab(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
         title: format!("{name} in randomly generated scenarios"),
         course: "the toolkit".to_owned(),
         budget_s: BUDGET_S,
-        together: None,
         clock: Some(Clock::Sim),
-        effort: Weight::Normal,
         kind: SuiteKind::Explores,
-        processes: false,
         nodes: true,
-        deducts_for_violations: false,
         needs: Some(kind.clone()),
         implemented: catalogue.suites.iter().any(is_implemented),
         tests: vec![test],
+        ..SuiteInfo::default()
     }
 }

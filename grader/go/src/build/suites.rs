@@ -107,17 +107,10 @@ fn empty_suite(id: String, title: String, package: &str) -> SuiteInfo {
         id,
         title,
         course: package.to_owned(),
-        budget_s: 0.0,
-        together: None,
-        clock: None,
-        effort: protocol::Weight::Normal,
         kind: SuiteKind::Runs,
         processes: true,
-        nodes: false,
-        deducts_for_violations: false,
-        needs: None,
         implemented: true,
-        tests: Vec::new(),
+        ..SuiteInfo::default()
     }
 }
 

@@ -12,7 +12,7 @@ use crate::graded_version::GradedVersion;
 
 /// One line of the journal. It contains the test result of one submission, and the summary row that
 /// was last written for that result.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JournalEntry {
     /// The content digest of the submission. An empty digest is a special marker that discards all
     /// earlier test results of `account`.
@@ -65,17 +65,9 @@ impl JournalEntry {
         Self {
             digest: digest.to_owned(),
             account: Some(account.to_owned()),
-            is_other: false,
-            counts: Vec::new(),
-            cause: None,
-            questions: Vec::new(),
-            dispute_key: None,
-            is_exception: false,
             is_verified: true,
-            time_zone: None,
-            graded_version: None,
-            marked: String::new(),
             row,
+            ..Self::default()
         }
     }
 

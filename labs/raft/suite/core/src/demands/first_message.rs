@@ -14,7 +14,7 @@ use super::connectivity::Connectivity;
 use crate::traffic::{Reply, Request};
 
 /// Counts the votes of an election, and measures the time until the winner sends its first message.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct FirstMessageTimer {
     timeout: Duration,
     majority: usize,
@@ -37,11 +37,7 @@ impl FirstMessageTimer {
         Self {
             timeout,
             majority: servers / 2 + 1,
-            term: 0,
-            votes: BTreeMap::new(),
-            has_uncertain_votes: false,
-            silent_winner: None,
-            has_warned: false,
+            ..Self::default()
         }
     }
 

@@ -34,7 +34,7 @@ const WINDOW: Duration = Duration::from_secs(1);
 pub(super) const JITTER_ALLOWANCE: u32 = 2;
 
 /// Counts the requests that the leader sends to each peer while the cluster is idle.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct HeartbeatCounter {
     max_per_second: u32,
     /// Maximum number of requests in one window. It is `max_per_second` plus any jitter allowance
@@ -87,13 +87,8 @@ impl HeartbeatCounter {
         Self {
             max_per_second,
             max_per_window: (max_per_second + 1 + jitter) as usize,
-            leader: None,
-            idle_from: None,
-            reliable: false,
             peers: vec![Peer::default(); servers],
-            checks: 0,
-            has_unread_replies: false,
-            unobserved_reason: None,
+            ..Self::default()
         }
     }
 

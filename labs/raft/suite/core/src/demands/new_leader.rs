@@ -22,7 +22,7 @@ use crate::traffic::{Reply, Request};
 pub(super) const PROPERTY: &str = "new leader in time";
 
 /// Measures how long a connected majority of the servers has no leader.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct NewLeaderTimer {
     timeout: Duration,
     /// The time since which the connected servers have had no leader. `None` while they have a
@@ -43,11 +43,7 @@ impl NewLeaderTimer {
     pub(super) fn new(timeout: Duration) -> Self {
         Self {
             timeout,
-            leaderless_since: None,
-            latest_term: 0,
-            last_undecoded_rpc: None,
-            unobserved_reason: None,
-            checks: 0,
+            ..Self::default()
         }
     }
 
