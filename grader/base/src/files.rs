@@ -3,6 +3,7 @@
 //! Use [`text`] and [`bytes`] to read the files of a submission, and files that the user specifies.
 //! Both functions enforce a size limit.
 
+use std::fmt::Write;
 use std::fs::Permissions;
 use std::io::{self, Read};
 use std::os::unix::fs::PermissionsExt;
@@ -10,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 pub use confine::files::{Links, bytes, text};
 pub use handin::files::{absolute, decoded, folder_name};
+use sha2::{Digest, Sha256};
 
 use crate::exit::{self, SETUP, Stop, WRITE_FAILED};
 use crate::machine;
@@ -33,6 +35,14 @@ pub const FOUND_CAP: u64 = 512 << 20;
 /// past the end is treated as the end of `text`.
 pub fn line_at(text: &str, offset: usize) -> usize {
     text[..offset.min(text.len())].matches('\n').count() + 1
+}
+
+/// Returns the SHA-256 checksum of `contents` as 64 lowercase hexadecimal digits.
+pub fn sha256_hex(contents: impl AsRef<[u8]>) -> String {
+    Sha256::digest(contents).iter().fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
 }
 
 /// Returns the current working directory.

@@ -5,14 +5,12 @@
 //! contents.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use confine::files::{self, Links};
 use confine::walk::{Entry, Walk};
-use sha2::{Digest, Sha256};
 
 /// Go updates the modification time of a file that it uses, but at most once an hour. A file that
 /// is much older cannot have affected this command.
@@ -43,11 +41,7 @@ fn damaged_result(folder: &Path, action: &Path) -> Option<PathBuf> {
     let file = is_hash.then(|| folder.join(&output[..2]).join(format!("{output}-d")))?;
     // A file of another size may still be growing, and Go does not use such a file.
     let contents = fs::read(&file).ok().filter(|contents| size.parse() == Ok(contents.len()))?;
-    let hash = Sha256::digest(contents).iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    });
-    (hash != output).then_some(file)
+    (crate::files::sha256_hex(contents) != output).then_some(file)
 }
 
 #[cfg(test)]

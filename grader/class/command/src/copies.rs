@@ -9,7 +9,6 @@
 //! To be tested, a copy is restored to `OUT/ledger/work`. Any edit in that folder is undone.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::PermissionsExt;
@@ -21,7 +20,6 @@ use confine::walk;
 use grader_base::work::{File, Files, Rules};
 use grader_core::plan::submission::Source;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, Links};
@@ -70,13 +68,6 @@ pub(crate) fn read_source_files(source: &Source, rules: Rules<'_>) -> Files {
         servers.add_venv_packages(&mut files);
     }
     files
-}
-
-fn sha256_name(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().fold(String::new(), |mut name, byte| {
-        let _ = write!(name, "{byte:02x}");
-        name
-    })
 }
 
 impl CopyStore {
@@ -188,13 +179,13 @@ impl CopyStore {
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let bytes = files::bytes(&self.path(name), Rules::default().bytes, Links::Followed)
             .map_err(|error| self.read_error(name, &error.to_string()))?;
-        let hash = old_classes::old_hash(name, &bytes).unwrap_or_else(|| sha256_name(&bytes));
+        let hash = old_classes::old_hash(name, &bytes).unwrap_or_else(|| files::sha256_hex(&bytes));
         if hash == name { Ok(bytes) } else { Err(self.read_error(name, "has been changed")) }
     }
 
     /// Stores `bytes`, and returns the name of the file.
     pub(crate) fn store_bytes(&self, bytes: &[u8]) -> Result<String> {
-        let name = sha256_name(bytes);
+        let name = files::sha256_hex(bytes);
         if !self.is_intact(&name) {
             self.write(&name, bytes)?;
         }

@@ -6,12 +6,10 @@
 //! new version is written next to it.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::path::Component::Normal;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use super::draft::File;
 use super::{ci, course, folder};
@@ -222,15 +220,7 @@ fn read(folder: &Path, path: &str) -> Option<Vec<u8>> {
 /// Returns the SHA-256 checksum of `contents` as a hex string. For text, ignores the byte order
 /// mark, line endings and trailing whitespace, because git and editors change these automatically.
 pub(super) fn checksum(contents: &[u8]) -> String {
-    let sum = match str::from_utf8(contents) {
-        Ok(text) => {
-            let lines = text.trim_start_matches('\u{feff}').trim_end().lines().map(str::trim_end);
-            Sha256::digest(lines.collect::<Vec<_>>().join("\n"))
-        }
-        Err(_) => Sha256::digest(contents),
-    };
-    sum.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    let Ok(text) = str::from_utf8(contents) else { return files::sha256_hex(contents) };
+    let lines = text.trim_start_matches('\u{feff}').trim_end().lines().map(str::trim_end);
+    files::sha256_hex(lines.collect::<Vec<_>>().join("\n"))
 }
