@@ -4,7 +4,7 @@
 //! Scores are integers.
 
 use jiff::{Timestamp, Unit};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
@@ -36,9 +36,8 @@ pub const SCHEMA: &str = "classroom50/result/v1";
 const MAX_TEXT_CHARS: usize = 8_000;
 
 /// Identifies the assignment and the owner of a submission. Classroom 50 requires this metadata,
-/// which a report does not contain.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+/// which a report does not contain. Each field becomes a top-level key of the result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct About {
     /// Name of the classroom on Classroom 50.
     pub classroom: String,
@@ -63,14 +62,8 @@ pub struct About {
 #[derive(Serialize)]
 struct Results<'a> {
     schema: &'static str,
-    classroom: &'a str,
-    assignment: &'a str,
-    assignment_type: &'a str,
-    owner: &'a str,
-    submission: &'a str,
-    commit: &'a str,
-    release: &'a str,
-    review: &'a str,
+    #[serde(flatten)]
+    about: &'a About,
     datetime: String,
     score: u64,
     #[serde(rename = "max-score")]
@@ -176,14 +169,7 @@ fn zero_point_row(test_name: String, output: String) -> TestRow {
 fn serialize_results(about: &About, now: Timestamp, tests: Vec<TestRow>) -> String {
     let results = Results {
         schema: SCHEMA,
-        classroom: &about.classroom,
-        assignment: &about.assignment,
-        assignment_type: &about.assignment_type,
-        owner: &about.owner,
-        submission: &about.submission,
-        commit: &about.commit,
-        release: &about.release,
-        review: &about.review,
+        about,
         datetime: now.round(Unit::Second).unwrap_or(now).to_string(),
         // Sum the rounded scores of the rows, so that the total matches the rows.
         score: tests.iter().map(|test| test.score).sum(),
