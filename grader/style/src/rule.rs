@@ -1,7 +1,6 @@
 //! Defines the rules of the `style` suite.
 
 use std::fmt;
-use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
@@ -94,27 +93,6 @@ impl fmt::Display for Rule {
     }
 }
 
-/// The error for a string that is not the ID of any rule.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnknownRule(String);
-
-impl fmt::Display for UnknownRule {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ids = Rule::ALL.map(Rule::id).join(", ");
-        write!(f, "there is no style rule `{}`. The rules are: {ids}", self.0)
-    }
-}
-
-impl std::error::Error for UnknownRule {}
-
-impl FromStr for Rule {
-    type Err = UnknownRule;
-
-    fn from_str(id: &str) -> Result<Self, UnknownRule> {
-        Self::ALL.into_iter().find(|rule| rule.id() == id).ok_or_else(|| UnknownRule(id.to_owned()))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -122,14 +100,8 @@ mod tests {
     #[test]
     fn style_rule_uses_the_same_id_in_text_and_json() {
         for rule in Rule::ALL {
-            assert_eq!(rule.to_string().parse(), Ok(rule));
+            assert_eq!(rule.to_string(), rule.id());
             assert_eq!(serde_json::to_string(&rule).unwrap(), format!("{:?}", rule.id()));
         }
-        let unknown = "formating".parse::<Rule>().unwrap_err().to_string();
-        assert!(
-            unknown.starts_with(
-                "there is no style rule `formating`. The rules are: formatting, lints, "
-            )
-        );
     }
 }
