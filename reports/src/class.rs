@@ -252,10 +252,7 @@ pub struct FlakyTest {
 impl Row {
     /// Creates a row with the given `id` and default values in all other fields.
     pub fn new(id: &str) -> Self {
-        Self {
-            id: id.to_owned(),
-            ..Self::default()
-        }
+        Self { id: id.to_owned(), ..Self::default() }
     }
 
     /// Sets the total score and the per-suite scores, which `scheme` computes from `counts`.

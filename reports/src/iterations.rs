@@ -66,10 +66,7 @@ impl IterationTimes {
     }
 
     fn new(together: Together) -> Self {
-        Self {
-            shared_limit: together,
-            ..Self::default()
-        }
+        Self { shared_limit: together, ..Self::default() }
     }
 
     /// Records a finished run. Returns an `Overrun` if this run made its iteration exceed the time

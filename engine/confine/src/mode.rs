@@ -17,12 +17,9 @@ pub enum Mode {
     Off,
 }
 
+/// Writes the same name as in JSON.
 impl fmt::Display for Mode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Require => "require",
-            Self::Auto => "auto",
-            Self::Off => "off",
-        })
+        self.serialize(f)
     }
 }

@@ -53,13 +53,10 @@ pub fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| !matches!(&*value, "" | "0" | "false"))
 }
 
+/// Writes the same name as in JSON.
 impl fmt::Display for Isolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Auto => "auto",
-            Self::Full => "full",
-            Self::None => "none",
-        })
+        self.serialize(f)
     }
 }
 

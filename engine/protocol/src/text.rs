@@ -4,6 +4,9 @@
 use std::fmt;
 use std::str::FromStr;
 
+use serde::Serialize;
+use thiserror::Error;
+
 use crate::{Clock, Policy};
 
 /// Default number of priority changes for the `pct` policy. Most races need three or fewer.
@@ -37,16 +40,9 @@ pub(crate) mod as_text {
 }
 
 /// The error for an invalid clock or policy string. The message lists the valid values.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("{0}")]
 pub struct ParseError(String);
-
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for ParseError {}
 
 impl Clock {
     /// Returns the clock's name for use in a sentence, either `simulated` or `real`.
@@ -58,12 +54,10 @@ impl Clock {
     }
 }
 
+/// Writes the same name as in JSON.
 impl fmt::Display for Clock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Sim => "sim",
-            Self::Real => "real",
-        })
+        self.serialize(f)
     }
 }
 

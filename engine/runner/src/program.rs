@@ -97,11 +97,7 @@ impl Program {
     /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
     /// the environment and the permissions of this process.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self {
-            path: path.into(),
-            args: vec!["run".into()],
-            ..Self::default()
-        }
+        Self { path: path.into(), args: vec!["run".into()], ..Self::default() }
     }
 
     /// Creates a `Program` for the harness binary at `path`, whose runs are confined by `sandbox`.

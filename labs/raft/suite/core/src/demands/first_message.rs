@@ -34,11 +34,7 @@ pub(super) struct FirstMessageTimer {
 
 impl FirstMessageTimer {
     pub(super) fn new(servers: usize, timeout: Duration) -> Self {
-        Self {
-            timeout,
-            majority: servers / 2 + 1,
-            ..Self::default()
-        }
+        Self { timeout, majority: servers / 2 + 1, ..Self::default() }
     }
 
     /// Disables the check for the current term after a change to the servers or the network. Such a

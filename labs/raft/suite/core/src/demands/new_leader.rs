@@ -41,10 +41,7 @@ pub(super) struct NewLeaderTimer {
 
 impl NewLeaderTimer {
     pub(super) fn new(timeout: Duration) -> Self {
-        Self {
-            timeout,
-            ..Self::default()
-        }
+        Self { timeout, ..Self::default() }
     }
 
     pub(super) fn property_check(&self) -> PropertyCheck {
