@@ -82,12 +82,7 @@ pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8
     if plan.no_run {
         return Ok(PASSED);
     }
-    if let Err(reason) = runner::addresses::disable_randomization() {
-        terminal::warn(&format!(
-            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
-             addresses"
-        ));
-    }
+    super::fix_addresses();
     let contracts = plan.search.lab.contracts.iter().map(String::as_str);
     if let Some(warning) = lock_rules::warning(&harness, contracts) {
         terminal::warn(&warning);

@@ -151,3 +151,14 @@ fn allowed_implicit_settings(command: &Command) -> DiscoveredFiles {
         _ => DiscoveredFiles::All,
     }
 }
+
+/// Disables address randomization, so that every run has the same memory addresses. Prints a
+/// warning if the machine does not allow this.
+fn fix_addresses() {
+    if let Err(reason) = runner::addresses::disable_randomization() {
+        terminal::warn(&format!(
+            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
+             addresses"
+        ));
+    }
+}

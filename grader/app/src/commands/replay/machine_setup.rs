@@ -3,6 +3,7 @@
 use protocol::Clock;
 
 use crate::build::Harness;
+use crate::commands::fix_addresses;
 use crate::session::metadata;
 use crate::terminal;
 
@@ -11,17 +12,6 @@ use crate::terminal;
 pub(super) fn prepare_machine(harness: &Harness, clock: Clock) {
     warn_of_missing_protections(harness, clock);
     fix_addresses();
-}
-
-/// Disables address randomization, so that every run has the same memory addresses. Prints a
-/// warning if the machine does not allow this.
-fn fix_addresses() {
-    if let Err(reason) = runner::addresses::disable_randomization() {
-        terminal::warn(&format!(
-            "{reason}. Runs with the same seed may differ if a hash value depends on memory \
-             addresses"
-        ));
-    }
 }
 
 /// Warns about the sandbox protections that are unavailable on this machine. There is no warning if
