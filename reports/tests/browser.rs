@@ -119,7 +119,7 @@ impl OpenPage {
 
 /// Renders `report` as an HTML page without timelines.
 fn render_report(report: &Report) -> String {
-    html::render(report, &Timelines::none())
+    html::render(report, &Timelines::default())
 }
 
 /// Writes a timeline of `trace` into `folder`, and attaches it to the first failure in `report`.

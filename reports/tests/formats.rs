@@ -103,7 +103,7 @@ fn every_report_format_truncates_a_ten_megabyte_message() {
         leaderboard: true,
     };
     let formats = [
-        ("html", html::render(&report, &Timelines::none())),
+        ("html", html::render(&report, &Timelines::default())),
         ("junit", junit::render(&report, junit::Flaky::Fails)),
         ("tap", tap::render(&report)),
         ("csv", csv::render(&report)),

@@ -77,7 +77,7 @@ fn render_all_formats(report: &Report) -> Vec<(&'static str, String)> {
     vec![
         ("a terminal", plain(100)),
         ("a narrow terminal", plain(40)),
-        ("HTML", html::render(report, &Timelines::none())),
+        ("HTML", html::render(report, &Timelines::default())),
         ("JUnit", junit::render(report, junit::Flaky::Fails)),
         ("TAP", tap::render(report)),
         ("CSV", csv::render(report)),

@@ -23,7 +23,7 @@ use crate::fixtures::{
 use crate::{audits, classes, fixtures, traces};
 
 fn render(report: &Report) -> String {
-    html::render(report, &Timelines::none())
+    html::render(report, &Timelines::default())
 }
 
 /// Returns the text in the body of an HTML page, with one line for each text node. The content of
@@ -188,7 +188,7 @@ fn student_page_shows_the_graded_version_below_the_points() {
         reasons: Vec::new(),
     };
     let version = "Graded version: upload <b>.zip";
-    let graded = student::graded(&heading, Some(version), &flaky_report(), &Timelines::none());
+    let graded = student::graded(&heading, Some(version), &flaky_report(), &Timelines::default());
     for page in [&graded, &student::ungraded(&heading, Some(version), "error")] {
         let text = visible_text(page);
         let mut lines = text.lines().skip_while(|line| !line.starts_with("3 of 4 points"));

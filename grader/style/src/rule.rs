@@ -45,18 +45,6 @@ impl Rule {
         }
     }
 
-    /// Returns the rule's human-readable title.
-    pub fn title(self) -> &'static str {
-        match self {
-            Self::Formatting => "Formatting",
-            Self::Lints => "Lints",
-            Self::TodoComments => "TODO markers",
-            Self::CommentedOutCode => "Commented-out code",
-            Self::Unused => "Unused code",
-            Self::MissingDocs => "Missing documentation",
-        }
-    }
-
     /// Returns a one-line description of the property that the rule requires.
     pub fn description(self) -> &'static str {
         match self {

@@ -78,7 +78,7 @@ fn format_report(outcome: &Findings) -> String {
     let lines = Rule::ALL.map(|rule| {
         let verdict =
             suite::failure(outcome, rule).map_or("kept".to_owned(), |failure| failure.to_string());
-        format!("{}\n  {verdict}\n", rule.title())
+        format!("{rule}\n  {verdict}\n")
     });
     lines.concat()
 }

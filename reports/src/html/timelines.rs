@@ -38,11 +38,6 @@ pub(super) enum NoTimeline {
 }
 
 impl Timelines {
-    /// Returns an empty set of timelines.
-    pub fn none() -> Self {
-        Self::default()
-    }
-
     /// Reads the timeline files that `report` refers to. If a file is unreadable or exceeds the
     /// total size limit, the page shows the reason instead of that timeline.
     pub fn read(report: &Report) -> Self {
