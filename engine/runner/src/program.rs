@@ -31,7 +31,7 @@ pub struct Judge {
 }
 
 /// A program that contains a submission, and the settings for starting it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Program {
     /// Path of the executable that contains the submission.
     pub path: PathBuf,
@@ -97,21 +97,7 @@ impl Program {
     /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
     /// the environment and the permissions of this process.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self {
-            path: path.into(),
-            judge: None,
-            linked_judge: None,
-            adjustments: Arc::default(),
-            command: None,
-            args: vec!["run".into()],
-            env: Vec::new(),
-            sources: Vec::new(),
-            sandbox: None,
-            network: false,
-            program_folders: None,
-            observer: None,
-            fork_servers: ForkServers::default(),
-        }
+        Self { path: path.into(), args: vec!["run".into()], ..Self::default() }
     }
 
     /// Creates a `Program` for the harness binary at `path`, whose runs are confined by `sandbox`.

@@ -14,7 +14,7 @@ use super::connectivity::Connectivity;
 use crate::traffic::{Reply, Request};
 
 /// Counts the votes of an election, and measures the time until the winner sends its first message.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct FirstMessageTimer {
     timeout: Duration,
     majority: usize,
@@ -34,15 +34,7 @@ pub(super) struct FirstMessageTimer {
 
 impl FirstMessageTimer {
     pub(super) fn new(servers: usize, timeout: Duration) -> Self {
-        Self {
-            timeout,
-            majority: servers / 2 + 1,
-            term: 0,
-            votes: BTreeMap::new(),
-            has_uncertain_votes: false,
-            silent_winner: None,
-            has_warned: false,
-        }
+        Self { timeout, majority: servers / 2 + 1, ..Self::default() }
     }
 
     /// Disables the check for the current term after a change to the servers or the network. Such a
