@@ -14,7 +14,7 @@ pub struct Kind {
 impl Kind {
     /// The highest [`code`](Self::code) that is reserved for the runtime's own events, such as
     /// thread and lock events.
-    pub const MAX_RUNTIME_CODE: u16 = 99;
+    pub const LAST_OF_THE_RUNTIME: u16 = 99;
 }
 
 macro_rules! events {

@@ -64,7 +64,7 @@ pub fn is_runtime_event(line: &[u8]) -> bool {
         let digits = line[offset + CODE_KEY.len()..].split(|byte| !byte.is_ascii_digit()).next()?;
         str::from_utf8(digits).ok()?.parse::<u16>().ok()
     };
-    code().is_some_and(|code| code <= Kind::MAX_RUNTIME_CODE)
+    code().is_some_and(|code| code <= Kind::LAST_OF_THE_RUNTIME)
 }
 
 fn deserialize_hex<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {

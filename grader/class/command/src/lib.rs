@@ -37,6 +37,7 @@
 //! | [`class`] | a loaded class, and its computed grades |
 //! | [`rulings`] | applies `--use`, `--ignore` and `--withdraw` |
 //! | [`point_changes`] | names the rows whose points differ from another version's |
+//! | [`graded_version`] | describes which upload or commit was graded |
 //! | [`selection`] | selects the rows that one invocation grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
 //! | [`student_view`], [`redaction`], [`writer`] | writes the reports for one row |

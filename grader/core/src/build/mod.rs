@@ -36,6 +36,7 @@
 //! | [`conversation`] | exchanges sample messages with such a server, and checks that it responds |
 //! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
+//! | `test_setup` | collects the tests, limits and locks that `cargo test` needs |
 //!
 //! The build cache, which stores what these modules build, is the module [`grader_base::cache`].
 

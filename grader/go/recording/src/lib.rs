@@ -45,6 +45,7 @@
 //! | `lanes` | assigns a trace lane and a name to each server and client |
 //! | `links` | derives connect and disconnect events for the trace |
 //! | `trace` | writes the collected events as trace lines |
+//! | `reply_hints` | reads which entries a successful `AppendEntries` reply acknowledges |
 //!
 //! A submission can write arbitrary data to its recording. The only thing that it can achieve this
 //! way is to hide its own violations.

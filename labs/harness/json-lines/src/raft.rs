@@ -22,8 +22,7 @@ use crate::{figure2, object};
 
 pub(super) const RAFT_RPC_CODEC: RpcCodec = RpcCodec {
     default_methods: &[REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT],
-    // Omit the `from` field, because programs written for an earlier release may reject unknown
-    // fields.
+    // Raft's variant of the protocol has no `from` field. The arguments name the sender.
     includes_sender: false,
     encode: figure2::encode_body,
     decode: figure2::decode_body,

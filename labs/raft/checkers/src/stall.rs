@@ -82,7 +82,7 @@ impl Checkers {
         let (waiting_since, index, since) = connected.iter().filter_map(pending_wait).min()?;
         let is_waiting = |server: &ServerId| self.is_behind(*server, index);
         let waiting: Vec<ServerId> = connected.iter().copied().filter(is_waiting).collect();
-        let cause = self.explain_stuck_snapshot(&waiting);
+        let cause = self.stuck_after_snapshot(&waiting);
         let cause = cause.or_else(|| self.explain_missing_step(term, leader, index, &waiting))?;
         (self.elapsed_since(waiting_since) >= MAX_PROGRESS_DELAY).then(|| Stall::new(since, cause))
     }

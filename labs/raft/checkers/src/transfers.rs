@@ -188,10 +188,6 @@ impl Checkers {
     /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
     /// since the latest leader sent it a snapshot.
     pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<Explanation> {
-        self.explain_stuck_snapshot(servers)
-    }
-
-    pub(crate) fn explain_stuck_snapshot(&self, servers: &[ServerId]) -> Option<Explanation> {
         if let Some(reason) =
             servers.iter().find_map(|server| self.explain_abandoned_snapshot(*server))
         {

@@ -43,6 +43,7 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
             .is_none()
             .then(|| (REQUIRED_COLUMNS[2].to_owned(), None)),
     );
+    // A worksheet has no row with the maximum points. An empty list writes no such row.
     let list = List { points_possible: Vec::new(), ..with_columns(&list, &columns) };
     let [id_column, grade_column] = [REQUIRED_COLUMNS[0], REQUIRED_COLUMNS[1]]
         .map(|heading| column_index(&list, heading).unwrap_or(0));
