@@ -9,15 +9,15 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Lint {
     /// The name of the lint, such as `clippy::needless_return`.
-    pub(crate) lint: &'static str,
+    pub(crate) name: &'static str,
     /// The reason why the lint is enabled.
     pub(crate) why: &'static str,
     /// Whether the lint is reported even if an attribute allows it.
     pub(crate) even_if_allowed: bool,
 }
 
-const fn enable(lint: &'static str, why: &'static str) -> Lint {
-    Lint { lint, why, even_if_allowed: false }
+const fn enable(name: &'static str, why: &'static str) -> Lint {
+    Lint { name, why, even_if_allowed: false }
 }
 
 /// All enabled lints, in the order in which they are passed to the compiler.
@@ -31,7 +31,7 @@ pub(crate) const ENABLED_LINTS: &[Lint] = &[
     ),
     // This lint reports attributes that suppress a lint without giving a reason.
     Lint {
-        lint: "clippy::allow_attributes_without_reason",
+        name: "clippy::allow_attributes_without_reason",
         why: "an attribute that disables a lint should give a reason",
         even_if_allowed: true,
     },
@@ -387,9 +387,9 @@ mod tests {
 
     #[test]
     fn each_lint_is_listed_once_with_a_reason() {
-        for (index, Lint { lint, why, .. }) in ENABLED_LINTS.iter().enumerate() {
-            assert!(ENABLED_LINTS[..index].iter().all(|other| other.lint != *lint), "{lint} twice");
-            assert!(!why.is_empty(), "{lint}");
+        for (index, Lint { name, why, .. }) in ENABLED_LINTS.iter().enumerate() {
+            assert!(ENABLED_LINTS[..index].iter().all(|other| other.name != *name), "{name} twice");
+            assert!(!why.is_empty(), "{name}");
         }
         assert!(UNUSED_LINTS.is_sorted());
     }

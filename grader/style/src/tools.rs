@@ -35,7 +35,7 @@ pub fn rustfmt(edition: &str, config: Option<&str>) -> Vec<String> {
 pub fn clippy() -> Vec<String> {
     let mut args = ["--error-format=json", "--cap-lints=warn"].map(str::to_owned).to_vec();
     args.extend(["-A", "clippy::all", "-W", "deprecated"].map(str::to_owned));
-    for Lint { lint, even_if_allowed, .. } in lints::ENABLED_LINTS {
+    for Lint { name: lint, even_if_allowed, .. } in lints::ENABLED_LINTS {
         let flag = if *even_if_allowed { "--force-warn" } else { "-W" };
         args.extend([flag.to_owned(), (*lint).to_owned()]);
     }

@@ -264,6 +264,11 @@ impl Events {
         self.kind.len()
     }
 
+    /// Returns `true` if there are no events.
+    pub fn is_empty(&self) -> bool {
+        self.kind.is_empty()
+    }
+
     /// Validates columns that were read from a file. Returns an error message, or `None` if the
     /// columns are consistent.
     pub(super) fn validation_error(&self) -> Option<String> {
