@@ -17,7 +17,7 @@ use crate::terminal::{Options, Page};
 use crate::units::{count, percent, plural, rounded};
 
 /// Name and version of the JSON schema of a class comparison.
-pub(crate) const SCHEMA: &str = "lab-class-comparison/1";
+pub const SCHEMA: &str = "lab-class-comparison/1";
 
 /// The comparison of two gradings of the same class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -31,7 +31,7 @@ use statistics::{fisher, holm, mann_whitney};
 pub use terminal::render;
 
 /// Name and version of the JSON schema of a [`Comparison`].
-pub(crate) const SCHEMA: &str = "lab-comparison/1";
+pub const SCHEMA: &str = "lab-comparison/1";
 
 /// Minimum relative change of a median cost that is reported.
 const MIN_RELATIVE_CHANGE: f64 = 0.1;

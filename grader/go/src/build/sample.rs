@@ -59,7 +59,7 @@ impl GoBuilder<'_> {
         self.trial_with(Clock::Sim, 1)
     }
 
-    /// Like [`trial`](Self::trial), but starts `jobs` runs in parallel on `clock`.
+    /// Checks the machine with the sample lab, and starts `jobs` runs in parallel on `clock`.
     pub fn trial_with(&self, clock: Clock, jobs: usize) -> Result<()> {
         trial::attempt("lab in Go", None, false, || self.run_sample(clock, jobs))
     }
