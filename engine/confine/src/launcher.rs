@@ -63,18 +63,6 @@ pub fn confine_fork(config_json: &str) {
     }
 }
 
-/// Confines a fork server like [`confine_self`], and also forbids child processes. The forked
-/// processes then only need to apply resource limits, which is faster than full confinement. The
-/// fork server can still start a process as its own sibling (`CLONE_PARENT`), which the standard
-/// library does not support.
-pub fn confine_self_and_forks(config_json: &str) {
-    confine_self(config_json);
-    let config = parse_config(config_json.as_bytes());
-    if let Err(error) = linux::deny_child_processes(&config) {
-        exit_with_error(&config, &error);
-    }
-}
-
 fn parse_config(json: &[u8]) -> LaunchConfig {
     serde_json::from_slice(json).unwrap_or_else(|error| {
         eprintln!("cannot parse the sandbox configuration for the program: {error}");

@@ -112,14 +112,6 @@ impl Rules {
         // Allow reading all of `/proc`. Each child needs its own folder in `/proc`, and a child
         // cannot gain a permission that the fork server lacks.
         self.read.push("/proc".into());
-        self.for_forks_without_proc_self()
-    }
-
-    /// Returns the rules for a fork server that [confines its forks in
-    /// advance](crate::confine_self_and_forks). Unlike with
-    /// [`for_fork_server`](Self::for_fork_server), the forks cannot read `/proc/self`.
-    #[must_use]
-    pub fn for_forks_without_proc_self(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
     }
 

@@ -284,24 +284,14 @@ impl Job {
         (with_env_and_folder(Command::new(program), rules), self.config_for_program(program, rules))
     }
 
-    /// Returns a sandbox configuration that sets only resource limits. It is for a forked process
-    /// that inherits all other restrictions from [its fork server](crate::confine_self_and_forks).
-    pub fn limits_only_config(&self, limits: Limits) -> Option<String> {
-        self.config_json(Rules { limits, ..Rules::default() }, false)
-    }
-
     /// Returns the JSON configuration that confines `program`, or `None` if programs are not
     /// confined.
     fn config_for_program(&self, program: &Path, rules: &Rules) -> Option<String> {
-        let mut rules = rules.clone();
-        rules.execute.push(program.to_owned());
-        self.config_json(rules, true)
-    }
-
-    fn config_json(&self, mut rules: Rules, with_filters: bool) -> Option<String> {
         if !self.sandbox.uses_launcher() {
             return None;
         }
+        let mut rules = rules.clone();
+        rules.execute.push(program.to_owned());
         let Inner { features, .. } = &*self.sandbox.0;
         let other_processes =
             if self.id.is_some() { 0 } else { features.processes + other_jobs_allowance() };
@@ -310,8 +300,8 @@ impl Job {
             token: self.token.clone(),
             parent: std::process::id(),
             id: self.id.as_ref().map(UserId::id),
-            landlock: with_filters && uses_landlock(features, &rules),
-            seccomp: with_filters && features.seccomp.is_ok(),
+            landlock: uses_landlock(features, &rules),
+            seccomp: features.seccomp.is_ok(),
             own_network: features.network.is_ok(),
             rules,
         };

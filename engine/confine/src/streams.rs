@@ -45,8 +45,6 @@ pub fn receive(socket: &UnixStream, message: &mut [u8]) -> io::Result<Option<[Ow
         RecvAncillaryMessage::ScmRights(descriptors) => Some(descriptors),
         _ => None,
     });
-    // Avoid heap allocation here, because a fork server may be sharing its heap with a running
-    // test.
     let mut descriptors = descriptors.flatten();
     let mut take_three = || Some([descriptors.next()?, descriptors.next()?, descriptors.next()?]);
     Ok(take_three())

@@ -30,7 +30,6 @@
 //! assert_eq!(outcome.returned().unwrap().as_secs(), 2);
 //! ```
 
-use std::ops::Range;
 use std::panic::Location;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -52,10 +51,12 @@ pub fn start_guests<T>(start: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Prepares the heap, and allocates stacks for `threads` lab threads. Call this function in a
-/// single-threaded process. Forks of the process then need no system calls to set up this memory.
+/// Prepares the heap, and allocates stacks for `threads` lab threads. Call this function once,
+/// in a single-threaded process. Forks of the process then need no system calls to set up this
+/// memory.
 pub fn prepare_memory(threads: usize) {
     crate::os::memory::grow_heap_in_steps();
+    crate::os::worker::arena::prepare();
     crate::sim::coroutine::prepare_stacks(threads);
 }
 
@@ -63,11 +64,6 @@ pub fn prepare_memory(threads: usize) {
 /// after [`prepare_memory`].
 pub fn reserve_stacks(threads: usize) {
     crate::sim::coroutine::reserve_stacks(threads);
-}
-
-/// Makes the [reserved](reserve_stacks) stacks accessible, and returns their address range.
-pub fn open_reserved_stacks() -> Range<usize> {
-    crate::sim::coroutine::open_reserved_stacks()
 }
 
 /// Preallocates the stack and heap for the OS thread that will run a simulation. Call this function

@@ -43,6 +43,7 @@ pub mod template;
 mod verdict;
 
 pub use incarnation::run_incarnation;
+pub use labrt::worker::Allocator;
 pub use link::Pipes;
 pub use program::main;
 

@@ -10,9 +10,6 @@
 
 #![allow(unsafe_code, reason = "a process is split in two")]
 
-mod reuse;
-mod snapshot;
-
 use std::error::Error;
 use std::fs::File;
 use std::io::{self, Write};
@@ -27,7 +24,6 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
 use crate::{debugger, private};
-pub use reuse::serve_in_own_memory;
 
 /// Exit code of a node that failed before it reached the submission's code. Shells use the same
 /// code for a command that cannot be executed.

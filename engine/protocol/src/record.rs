@@ -218,6 +218,21 @@ impl Record {
         }
     }
 
+    /// Encodes the record as one line of JSON.
+    #[inline(never)]
+    pub fn to_line(&self) -> Vec<u8> {
+        crate::json_line(self).unwrap_or_default()
+    }
+
+    /// Decodes a record.
+    ///
+    /// # Errors
+    /// Fails if `json` is not a record.
+    #[inline(never)]
+    pub fn from_json(json: &[u8]) -> serde_json::Result<Self> {
+        serde_json::from_slice(json)
+    }
+
     /// Returns the five statistics that a course reports for a run: time, servers, RPCs, bytes and
     /// commits.
     pub fn figures(&self) -> Figures {

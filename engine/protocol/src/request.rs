@@ -120,6 +120,24 @@ impl Request {
             ..Self::default()
         }
     }
+
+    /// Encodes the request as one line of JSON.
+    ///
+    /// # Errors
+    /// Fails if a path is not valid UTF-8.
+    #[inline(never)]
+    pub fn to_line(&self) -> serde_json::Result<Vec<u8>> {
+        crate::json_line(self)
+    }
+
+    /// Decodes a request.
+    ///
+    /// # Errors
+    /// Fails if `json` is not a request.
+    #[inline(never)]
+    pub fn from_json(json: &[u8]) -> serde_json::Result<Self> {
+        serde_json::from_slice(json)
+    }
 }
 
 /// The program whose processes host a submission's servers, or its MapReduce coordinator and

@@ -5,12 +5,11 @@ use std::os::fd::{AsFd, BorrowedFd};
 
 use protocol::{MAX_RECORD_BYTES, harmless};
 use rustix::buffer::spare_capacity;
-use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 
 use crate::live_log::LiveLog;
 use crate::process::Process;
-use crate::{Allowance, Log};
+use crate::{Allowance, Log, worker};
 
 const CHUNK_BYTES: usize = 64 << 10;
 
@@ -51,6 +50,12 @@ impl<'a> OutputReader<'a> {
         !self.record.is_empty()
     }
 
+    /// Returns whether the standard output ends with a worker's announcement that it is ready for
+    /// another run. If so, only the record is kept.
+    pub(crate) fn take_ready_mark(&mut self) -> bool {
+        self.record.ends_with(worker::READY) && self.record.pop().is_some()
+    }
+
     /// Reads at most one chunk of available data from each pipe. Returns whether there was any.
     pub(crate) fn read_chunk(&mut self) -> bool {
         let output = self.stdout.read_chunk();
@@ -67,7 +72,7 @@ impl<'a> OutputReader<'a> {
         true
     }
 
-    /// Reads the data that an exited process has left in the pipes. Returns the standard output and
+    /// Reads the data that a finished run has left in the pipes. Returns the standard output and
     /// the sanitized log.
     pub(crate) fn finish(mut self) -> (Vec<u8>, Log) {
         for _ in 0..MAX_FINAL_CHUNKS {
@@ -97,9 +102,7 @@ struct OutputPipe<'a> {
 
 impl<'a> OutputPipe<'a> {
     fn new(pipe: &'a PipeReader) -> Self {
-        let is_nonblocking =
-            fcntl_getfl(pipe).and_then(|flags| fcntl_setfl(pipe, flags | OFlags::NONBLOCK)).is_ok();
-        Self { fd: is_nonblocking.then(|| pipe.as_fd()), buffer: Vec::with_capacity(CHUNK_BYTES) }
+        Self { fd: Some(pipe.as_fd()), buffer: Vec::with_capacity(CHUNK_BYTES) }
     }
 
     /// Returns the next chunk of data. The chunk is empty if no data is available.

@@ -1,5 +1,6 @@
 //! Manages the main process of a run, which is either executed or forked.
 
+use std::cell::Cell;
 use std::io::{self, PipeReader, PipeWriter, Write};
 use std::os::fd::OwnedFd;
 use std::os::unix::process::ExitStatusExt;
@@ -7,15 +8,27 @@ use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use confine::children::{self, Registration};
-use rustix::io::retry_on_intr;
-use rustix::process::{Pid, Resource, Rlimit, WaitOptions, prlimit, waitpid};
+use rustix::io::{ioctl_fionbio, retry_on_intr};
+use rustix::process::{
+    Pid, PidfdFlags, Resource, Rlimit, WaitId, WaitIdOptions, WaitOptions, pidfd_open, prlimit,
+    waitid, waitpid,
+};
 
 /// A child process that leads a process group, together with the pipes to its standard streams.
+#[derive(Debug)]
 pub(crate) struct Process {
     registration: Registration,
     stdin: Option<PipeWriter>,
+    /// The standard output, which can be read without blocking.
     pub(crate) stdout: PipeReader,
+    /// The standard error, which can be read without blocking.
     pub(crate) stderr: PipeReader,
+    /// A file descriptor that becomes readable when the process exits, or `None` if the kernel does
+    /// not support `pidfd`.
+    pub(crate) pidfd: Option<OwnedFd>,
+    /// Whether the process is a [worker](crate::worker), which may outlive its run.
+    pub(crate) is_worker: bool,
+    is_reaped: Cell<bool>,
 }
 
 impl Process {
@@ -27,8 +40,17 @@ impl Process {
         let (input, stdin) = io::pipe()?;
         let (stdout, output) = io::pipe()?;
         let (stderr, log) = io::pipe()?;
+        [&stdout, &stderr].into_iter().try_for_each(|pipe| ioctl_fionbio(pipe, true))?;
         let registration = start([input.into(), output.into(), log.into()])?;
-        Ok(Self { registration, stdin: Some(stdin), stdout, stderr })
+        Ok(Self {
+            pidfd: pidfd_open(registration.pid(), PidfdFlags::empty()).ok(),
+            registration,
+            stdin: Some(stdin),
+            stdout,
+            stderr,
+            is_worker: false,
+            is_reaped: Cell::new(false),
+        })
     }
 
     /// Spawns `command` with pipes for its standard streams.
@@ -61,17 +83,30 @@ impl Process {
         }
     }
 
-    /// Writes `request` to the child's stdin and closes the pipe. The request fits in the pipe's
-    /// buffer, so the write does not block. Write errors are ignored, because `watch` detects a
-    /// process that has already exited.
+    /// Writes `request` to the child's stdin, and closes the pipe unless the child is a worker. The
+    /// request fits in the pipe's buffer, so the write does not block. Write errors are ignored,
+    /// because `watch` detects a process that has already exited.
     pub(crate) fn send_request(&mut self, request: &[u8]) {
-        if let Some(mut stdin) = self.stdin.take() {
+        if let Some(stdin) = &mut self.stdin {
             let _ = stdin.write_all(request);
         }
+        self.stdin.take_if(|_| !self.is_worker);
+    }
+
+    /// Returns whether the process has exited, without reaping it.
+    pub(crate) fn has_exited(&self) -> bool {
+        let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        matches!(waitid(WaitId::Pid(self.pid()), options), Ok(Some(_)))
+    }
+
+    /// Returns whether [`wait`](Self::wait) was called. The kernel may then reuse the process ID.
+    pub(crate) fn is_reaped(&self) -> bool {
+        self.is_reaped.get()
     }
 
     /// Waits for the process to exit, and returns its exit status.
     pub(crate) fn wait(&self) -> io::Result<ExitStatus> {
+        self.is_reaped.set(true);
         let wait_result = retry_on_intr(|| waitpid(Some(self.pid()), WaitOptions::empty()))?;
         let (_, status) = wait_result.expect("the wait blocks");
         Ok(ExitStatus::from_raw(status.as_raw()))

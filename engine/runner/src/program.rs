@@ -12,7 +12,7 @@ use confine::{Job, Rules, Sandbox, Seal};
 use protocol::{Clock, Locks, NodeCommand, NodeProgram};
 
 use crate::fork_server::ForkServers;
-use crate::{Allowance, Observer};
+use crate::{Allowance, Observer, Workers};
 
 /// A harness binary that runs tests and does not contain the submission's code.
 #[derive(Clone, Debug)]
@@ -69,6 +69,9 @@ pub struct Program {
     /// The fork servers that create the processes of runs. They are used only if the judge confines
     /// itself.
     pub fork_servers: ForkServers,
+    /// The workers that execute simulated single-process runs. Set this only for the user's own
+    /// code. With `None`, each run has its own process.
+    pub workers: Option<Workers>,
 }
 
 /// The settings that a course overrides for one test.

@@ -13,7 +13,8 @@
 //! shares.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
 use protocol::{Clock, Weight};
@@ -74,7 +75,6 @@ impl Load {
 pub struct Shares {
     count: usize,
     state: Mutex<PoolState>,
-    changed: Condvar,
 }
 
 /// The current allocation of CPU shares, and the pending requests for shares.
@@ -104,11 +104,13 @@ struct HolderUsage {
 }
 
 /// A pending request for CPU shares.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct ShareRequest {
     id: u64,
     holder_id: u64,
     shares: usize,
+    /// The thread that waits for the shares.
+    thread: Thread,
 }
 
 /// A client of the share pool, such as one submission. The CPU shares are divided equally among all
@@ -136,7 +138,7 @@ impl Shares {
             waiting: VecDeque::new(),
             last_id: 0,
         };
-        Self { count: shares, state: Mutex::new(state), changed: Condvar::new() }
+        Self { count: shares, state: Mutex::new(state) }
     }
 
     /// Returns the global holder that all threads of this process use if the machine is not divided
@@ -152,6 +154,8 @@ impl Shares {
         let mut state = self.lock_state();
         let id = state.next_id();
         state.holders.insert(id, HolderUsage::default());
+        // A smaller fair part can make the first eligible request ineligible, and unblock the next.
+        state.wake_next(self.count);
         Holder { pool: self, id }
     }
 
@@ -184,15 +188,17 @@ impl Holder<'_> {
     /// cannot starve a large request.
     pub fn take(&self, shares: usize) -> ReservedShares<'_> {
         let mut state = self.pool.lock_state();
-        let request = ShareRequest { id: state.next_id(), holder_id: self.id, shares };
-        state.waiting.push_back(request);
-        while state.next_to_grant(self.pool.count).is_none_or(|next| next.id != request.id) {
-            state = self.pool.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
+        let id = state.next_id();
+        let thread = thread::current();
+        state.waiting.push_back(ShareRequest { id, holder_id: self.id, shares, thread });
+        while state.next_to_grant(self.pool.count).is_none_or(|next| next.id != id) {
+            drop(state);
+            thread::park();
+            state = self.pool.lock_state();
         }
-        state.grant(request);
-        drop(state);
-        // Wake the other waiting threads, because enough shares may remain for the next request.
-        self.pool.changed.notify_all();
+        state.grant(id, self.id, shares);
+        // Enough shares may remain for the next request.
+        state.wake_next(self.pool.count);
         ReservedShares { pool: self.pool, holder_id: self.id, shares }
     }
 
@@ -234,7 +240,7 @@ impl PoolState {
     /// holder that has no shares may request more than its part, because some runs need the whole
     /// machine. Such a large request waits until the holder has released all its shares, and it
     /// blocks the holder's later requests.
-    fn next_to_grant(&self, count: usize) -> Option<ShareRequest> {
+    fn next_to_grant(&self, count: usize) -> Option<&ShareRequest> {
         let fair_part = count / self.holders.len().max(1);
         let mut seen = BTreeSet::new();
         let mut oldest_requests =
@@ -243,17 +249,21 @@ impl PoolState {
             let held = self.holders[&request.holder_id].held_shares;
             held == 0 || held + request.shares <= fair_part
         };
-        oldest_requests
-            .find(is_eligible)
-            .filter(|request| request.shares <= self.free_shares)
-            .copied()
+        oldest_requests.find(is_eligible).filter(|request| request.shares <= self.free_shares)
     }
 
-    fn grant(&mut self, request: ShareRequest) {
-        self.waiting.retain(|other| other.id != request.id);
-        self.free_shares -= request.shares;
-        let usage = self.holders.entry(request.holder_id).or_default();
-        usage.held_shares += request.shares;
+    /// Wakes the thread whose request can be granted now, if there is such a thread.
+    fn wake_next(&self, count: usize) {
+        if let Some(request) = self.next_to_grant(count) {
+            request.thread.unpark();
+        }
+    }
+
+    fn grant(&mut self, request_id: u64, holder_id: u64, shares: usize) {
+        self.waiting.retain(|request| request.id != request_id);
+        self.free_shares -= shares;
+        let usage = self.holders.entry(holder_id).or_default();
+        usage.held_shares += shares;
         usage.held_since.get_or_insert_with(stall::now);
     }
 
@@ -279,15 +289,17 @@ impl ReservedShares<'_> {
 
 impl Drop for ReservedShares<'_> {
     fn drop(&mut self) {
-        self.pool.lock_state().release(self.holder_id, self.shares);
-        self.pool.changed.notify_all();
+        let mut state = self.pool.lock_state();
+        state.release(self.holder_id, self.shares);
+        state.wake_next(self.pool.count);
     }
 }
 
 impl Drop for Holder<'_> {
     fn drop(&mut self) {
-        self.pool.lock_state().holders.remove(&self.id);
-        self.pool.changed.notify_all();
+        let mut state = self.pool.lock_state();
+        state.holders.remove(&self.id);
+        state.wake_next(self.pool.count);
     }
 }
 
@@ -295,7 +307,6 @@ impl Drop for Holder<'_> {
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
     use std::sync::mpsc::channel;
-    use std::thread;
 
     use super::*;
 

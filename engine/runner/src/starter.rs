@@ -47,12 +47,7 @@ impl<'a> Starter<'a> {
         if let Some(server) = &self.server
             && let Some(child) = self.program.fork_servers.fork(server, cancel)
         {
-            let sandbox_config = if server.key.reuses_memory {
-                job.and_then(|job| job.limits_only_config(rules.limits))
-            } else {
-                self.program.build_command(job, rules).1
-            };
-            return Ok((child, sandbox_config));
+            return Ok((child, self.program.build_command(job, rules).1));
         }
         // If the fork failed, drop the fork server and start the judge from its executable. The
         // judge can then report the cause of the problem, which a failed fork server does not do.
@@ -78,12 +73,7 @@ fn server_key(program: &Program, request: &Request, allowance: &Allowance) -> Op
         && program.fork_servers.are_usable();
     let judge = program.judge.as_ref().filter(|judge| judge.confines_itself && can_fork)?;
     let rules = rules::for_run(program, request.clock, allowance, RunPaths::default());
-    let reuses_memory = program.fork_servers.reuse_memory && !allowance.is_multi_process();
-    // A run that shares the server's memory can modify the server, so the server must not have
-    // extra permissions.
-    let rules =
-        if reuses_memory { rules.for_forks_without_proc_self() } else { rules.for_fork_server() };
-    Some(ServerKey { judge: judge.path.clone(), rules, reuses_memory })
+    Some(ServerKey { judge: judge.path.clone(), rules: rules.for_fork_server() })
 }
 
 fn start_server(program: &Program, key: ServerKey) -> io::Result<ForkServer> {

@@ -1,19 +1,18 @@
 //! Waits for the process of a run, reads its pipes, and enforces its limits.
 //!
 //! A run ends when its process exits, not when its pipes close. A grandchild may keep the pipes
-//! open forever, and the process may close them early.
+//! open forever, and the process may close them early. A run in a [worker](crate::worker) also ends
+//! when the worker is ready for another run.
 
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::AsFd;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
 use protocol::Schedule;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{
-    Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, kill_process_group, pidfd_open, waitid,
-};
+use rustix::process::{Signal, kill_process_group};
 
 use crate::delays::Delays;
 use crate::output::OutputReader;
@@ -30,6 +29,8 @@ const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(2);
 pub(crate) enum StopReason {
     /// The process exited.
     Exited,
+    /// The process is a worker that has finished the run, and waits for another request.
+    Ready,
     /// The process exceeded its wall-clock time limit.
     TimedOut,
     /// The run exceeded its memory or disk limit.
@@ -43,7 +44,8 @@ pub(crate) enum StopReason {
 pub(crate) struct ProcessOutput {
     /// The reason why the runner stopped waiting for the process.
     pub(crate) stop_reason: StopReason,
-    /// Exit status of the process, whether it exited by itself or was killed.
+    /// Exit status of the process, whether it exited by itself or was killed. It is 0 for a worker
+    /// that is ready for another run.
     pub(crate) status: ExitStatus,
     /// The standard output of the process, truncated slightly above
     /// [`protocol::MAX_RECORD_BYTES`].
@@ -78,7 +80,6 @@ pub(crate) fn watch(
         meter,
         schedule_file,
         cancel,
-        pidfd: pidfd_open(child.pid(), PidfdFlags::empty()).ok(),
         output: OutputReader::new(child, allowance),
         last_check: delays.start,
         delays,
@@ -95,9 +96,6 @@ struct Watcher<'a> {
     meter: &'a UsageMeter<'a>,
     schedule_file: Option<&'a ScheduleFile>,
     cancel: &'a CancelToken,
-    /// A file descriptor that becomes readable when the process exits, or `None` if the kernel does
-    /// not support `pidfd`.
-    pidfd: Option<OwnedFd>,
     output: OutputReader<'a>,
     delays: Delays<'a>,
     /// When the run's resource usage was last checked.
@@ -111,7 +109,7 @@ impl Watcher<'_> {
     /// Reads the run's output until the process exits or must be killed.
     fn wait_for_stop(&mut self) -> StopReason {
         loop {
-            if has_exited(self.child.pid()) {
+            if self.child.has_exited() {
                 return StopReason::Exited;
             }
             if self.cancel.is_cancelled() {
@@ -133,6 +131,9 @@ impl Watcher<'_> {
             }
             self.wait_for_event(time_left.min(self.meter.poll_interval()));
             self.output.read_chunk();
+            if self.child.is_worker && self.output.take_ready_mark() {
+                return StopReason::Ready;
+            }
         }
     }
 
@@ -151,7 +152,7 @@ impl Watcher<'_> {
     /// Blocks until the process exits, a pipe becomes readable, the run is cancelled, or `max_wait`
     /// has passed. May also return early.
     fn wait_for_event(&self, max_wait: Duration) {
-        let pidfd = self.pidfd.as_ref().map(AsFd::as_fd);
+        let pidfd = self.child.pidfd.as_ref().map(AsFd::as_fd);
         let fds = self.output.open_pipes().chain(pidfd).chain([self.cancel.cancellation_fd()]);
         let mut fds: Vec<_> = fds.map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN)).collect();
         let timeout = if pidfd.is_some() { max_wait } else { max_wait.min(EXIT_POLL_INTERVAL) };
@@ -169,12 +170,15 @@ impl Watcher<'_> {
         }
         // Kill the process group before reaping the child. After reaping, the kernel could reuse
         // the child's ID, which is also the group's ID.
-        let _ = kill_process_group(self.child.pid(), Signal::KILL);
+        let must_exit = stop_reason != StopReason::Ready;
+        if must_exit {
+            let _ = kill_process_group(self.child.pid(), Signal::KILL);
+        }
         self.delays.estimate_if_unmeasured(stall::elapsed(self.last_check));
         let lost_time = self.delays.load.total();
         let net_wall = self.delays.net_wall();
         drop(self.delays);
-        let status = self.child.wait()?;
+        let status = if must_exit { self.child.wait()? } else { ExitStatus::default() };
         let was_killed = status.signal() == Some(Signal::KILL.as_raw());
         let is_shutdown = stop_reason == StopReason::Exited
             && (was_killed && self.cancel.is_cancelled() || self.cancel.is_cause_of_exit(status));
@@ -190,10 +194,4 @@ impl Watcher<'_> {
             net_wall,
         })
     }
-}
-
-/// Returns whether the process has exited, without reaping it.
-fn has_exited(pid: Pid) -> bool {
-    let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-    matches!(waitid(WaitId::Pid(pid), options), Ok(Some(_)))
 }

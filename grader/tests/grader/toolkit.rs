@@ -48,6 +48,7 @@ fn run() -> ExitCode {
 "###;
 
 const NODE_SOURCE: &str = r###"
+pub use std::alloc::System as Allocator;
 use std::process::ExitCode;
 
 pub fn main(submission: fn() -> contracts::Submission) -> ExitCode {
@@ -202,7 +203,7 @@ pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
     write_package(
         &toolkit.join("harness"),
         &manifest_text("harness", judge),
-        "pub use node::main;",
+        "pub use node::{Allocator, main};",
     );
     dir.write(
         "toolkit/harness/src/main.rs",

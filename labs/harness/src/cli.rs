@@ -127,7 +127,9 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         ..Request::new(&listed.test.id, seed, runner::secret::nonce()?)
     };
     eprintln!("{}: seed {seed}, {} clock", request.test, request.clock.name());
-    let result = judge::run(request, listed, &setup, args.isolation, true)?;
+    let (program, cancel) = (&judge::program(&setup)?, &runner::CancelToken::new()?);
+    let runner = judge::TestRunner { program, listed, setup: &setup, live_log: true, cancel };
+    let result = judge::run(runner, request, args.isolation)?;
     if let Some(record) = &result.record {
         let mut line = serde_json::to_string_pretty(record)?;
         line.push('\n');

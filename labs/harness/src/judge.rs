@@ -23,26 +23,9 @@ pub(crate) fn query_offer(node: &NodeProgram) -> Option<Offer> {
     serde_json::from_slice(&output.stdout).ok()
 }
 
-/// Runs a test in a subprocess, with the settings in `request`. The test's scenario, the limits
-/// that `request` does not set and the submission's locks come from `setup`. If `live_log` is set,
-/// the output of the subprocess is also shown as it arrives.
-pub(crate) fn run(
-    request: Request,
-    ListedTest { suite, test }: ListedTest<'_>,
-    setup: &TestSetup,
-    isolation: Isolation,
-    live_log: bool,
-) -> io::Result<RunResult> {
-    let TestOverrides { scenario, limits, named_limits } =
-        setup.overrides.get(&test.id).cloned().unwrap_or_default();
-    let request = Request { scenario, named_limits, limits: request.limits.or(limits), ..request };
-    let time_limit_s = request.limits.or(test.limits).time_s.unwrap_or(DEFAULT_TIME_LIMIT_S);
-    let allowance = Allowance {
-        live_log,
-        nodes: suite.nodes,
-        processes: suite.processes,
-        ..Allowance::for_test(request.clock, time_limit_s)
-    };
+/// Returns the program that executes the runs, which is this binary. The submission's locks come
+/// from `setup`.
+pub(crate) fn program(setup: &TestSetup) -> io::Result<Program> {
     let path = std::env::current_exe()?;
     // The runner passes the locks of a `Judge` on to the run.
     let judge = |anew| {
@@ -53,16 +36,49 @@ pub(crate) fn run(
             confines_itself: false,
         })
     };
-    let program = match node_program() {
+    Ok(match node_program() {
         None => {
             Program { judge: judge(false), linked_judge: Some(path.clone()), ..Program::new(&path) }
         }
-        Some(_) if isolation == Isolation::None => {
-            let message = "this build of the tests cannot run all servers in one process. To get a \
-                           build that can, run `LAB_ISOLATION=none cargo test`";
-            return Err(io::Error::other(message));
-        }
         Some(node) => Program { judge: judge(node.anew), ..Program::new(node.path) },
+    })
+}
+
+/// The settings that all runs of one test share.
+#[derive(Clone, Copy)]
+pub(crate) struct TestRunner<'a> {
+    /// The result of [`program`].
+    pub(crate) program: &'a Program,
+    pub(crate) listed: ListedTest<'a>,
+    /// The source of the test's scenario, and of the limits that a request does not set.
+    pub(crate) setup: &'a TestSetup,
+    /// Whether the output of a run is also shown as it arrives.
+    pub(crate) live_log: bool,
+    pub(crate) cancel: &'a CancelToken,
+}
+
+/// Runs a test in a subprocess, with the settings in `request`.
+pub(crate) fn run(
+    runner: TestRunner<'_>,
+    request: Request,
+    isolation: Isolation,
+) -> io::Result<RunResult> {
+    let TestRunner { program, listed: ListedTest { suite, test }, setup, live_log, cancel } =
+        runner;
+    if isolation == Isolation::None && program.linked_judge.is_none() {
+        let message = "this build of the tests cannot run all servers in one process. To get a \
+                       build that can, run `LAB_ISOLATION=none cargo test`";
+        return Err(io::Error::other(message));
+    }
+    let TestOverrides { scenario, limits, named_limits } =
+        setup.overrides.get(&test.id).cloned().unwrap_or_default();
+    let request = Request { scenario, named_limits, limits: request.limits.or(limits), ..request };
+    let time_limit_s = request.limits.or(test.limits).time_s.unwrap_or(DEFAULT_TIME_LIMIT_S);
+    let allowance = Allowance {
+        live_log,
+        nodes: suite.nodes,
+        processes: suite.processes,
+        ..Allowance::for_test(request.clock, time_limit_s)
     };
-    Ok(runner::run_once(&program, &request, &allowance.with(isolation), &CancelToken::new()?))
+    Ok(runner::run_once(program, &request, &allowance.with(isolation), cancel))
 }

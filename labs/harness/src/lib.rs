@@ -8,10 +8,15 @@
 //! #     pub fn submission() -> contracts::Submission { contracts::Submission::new("mine") }
 //! # }
 //! // tests/labs.rs; Cargo.toml: [[test]] name = "labs", harness = false
+//! #[global_allocator]
+//! static ALLOCATOR: harness::Allocator = harness::Allocator;
+//!
 //! fn main() -> std::process::ExitCode {
 //!     harness::main(mine::submission)
 //! }
 //! ```
+//!
+//! The allocator is optional. It makes runs faster, and lets one process execute many runs.
 //!
 //! This package's own binary, `judge`, is the same program without a submission. The grader uses it
 //! to test submissions that run in the processes of another program, whose `main` is
@@ -21,13 +26,13 @@
 //!
 //! - If [`protocol::RUN_MARKER`] is set in the environment, the process is *a run*. It reads a
 //!   [`Request`](protocol::Request), runs one test once, writes a [`Record`](protocol::Record) and
-//!   exits.
+//!   exits. A [worker](runner::worker) then reads the next request instead.
 //! - If [`protocol::ROLE_MARKER`] is set, the process is *a subprocess of a run*. The test has
 //!   started it to host a part of the submission that needs a separate process.
 //! - If the first argument is `run`, `list` or `bench`, the process executes that command of
 //!   [`cli`].
 //! - Otherwise, the process accepts the arguments that `cargo test` and `cargo nextest run` pass to
-//!   a test binary. Each test starts the binary again as a run and judges the result.
+//!   a test binary. It starts the binary again for the runs, and judges their results.
 //!
 //! The submission's code executes only in a run, in the subprocesses of a run, and in the commands
 //! `list` and `bench`.
@@ -89,6 +94,7 @@ pub use contracts::Submission;
 pub use labkit::Lab;
 use labkit::{Explorer, Scenario, Suite};
 pub use labs::BUILT_IN;
+pub use node::Allocator;
 use node::Make;
 pub use protocol::test_setup::LINKED_MARKER;
 use shared_features as _;

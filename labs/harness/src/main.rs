@@ -5,6 +5,9 @@ use std::process::ExitCode;
 
 use contracts::Submission;
 
+#[global_allocator]
+static ALLOCATOR: harness::Allocator = harness::Allocator;
+
 fn main() -> ExitCode {
     harness::main(|| Submission::new("none"))
 }

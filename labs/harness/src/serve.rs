@@ -1,12 +1,13 @@
-//! Handles one run by reading the request, executing it and writing the record.
+//! Handles a run by reading the request, executing it and writing the record.
 
 use std::io;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Instant;
 
 use labrt::exit_now;
-use node::private::{PrivateOutput, close_input, harden, keep_proc_self_open};
-use protocol::{PROTOCOL, Request, Verdict};
-use runner::fork_server;
+use node::private::{PrivateOutput, close_input, harden, keep_proc_self_open, take_input};
+use protocol::{PROTOCOL, Record, Request, Verdict};
+use runner::{fork_server, worker};
 use rustix::stdio::stdin;
 
 use crate::{Harness, execute};
@@ -24,41 +25,47 @@ pub(crate) const RUN_COMMAND_HINT: &str = "`run` is a subcommand of the test pro
 /// Number of thread stacks that are prepared before a run. Each prepared stack makes a fork
 /// slightly slower.
 const PREPARED_STACKS: usize = 64;
-/// Number of additional thread stacks that are retained between runs if the runs reuse the fork
-/// server's memory.
+/// Number of additional thread stacks that have the same addresses in every run. A worker keeps
+/// them between runs.
 const RESERVED_STACKS: usize = 1024;
 
 /// Size of the heap that is prepared for a run.
 const HEAP_BYTES: usize = 64 << 10;
-/// Size of the prepared heap for a run that reuses its fork server's memory.
-const REUSED_HEAP_BYTES: usize = 3 << 20;
 
-/// Handles one request and exits. If this process is a fork server, it handles many requests.
+/// Handles one request and exits. A fork server or a worker handles many requests.
 pub(crate) fn serve(harness: Harness) -> ! {
     confine::inherited::close();
-    // Prepare the memory even if this process does not fork, so that a replay uses the same
+    // Prepare the memory in the same way in every kind of process, so that a replay uses the same
     // addresses as the original run.
     labrt::host::prepare_memory(PREPARED_STACKS);
     labrt::host::reserve_stacks(RESERVED_STACKS);
-    handle_request(
-        harness,
-        fork_if_requested(harness).unwrap_or_else(|error| exit_with_error(&error)),
-    )
+    if has_argument(worker::ARGUMENT) {
+        serve_as_worker(harness);
+    }
+    let is_fork = has_argument(fork_server::ARGUMENT);
+    if is_fork {
+        or_exit(serve_forks());
+    }
+    handle_request(harness, is_fork)
 }
 
-fn exit_with_error(error: &io::Error) -> ! {
-    eprintln!("harness: {error}");
-    exit_now(EXIT_NO_REQUEST)
+fn has_argument(argument: &str) -> bool {
+    std::env::args_os().any(|word| word == argument)
+}
+
+fn or_exit<T>(result: io::Result<T>) -> T {
+    result.unwrap_or_else(|error| {
+        eprintln!("harness: {error}");
+        exit_now(EXIT_NO_REQUEST)
+    })
 }
 
 /// Reads a request, runs it, writes the record and exits.
-///
-/// The process exits without cleanup, because `labrt` threads are still suspended in the middle of
-/// their work.
 fn handle_request(harness: Harness, is_fork: bool) -> ! {
-    let output_and_request = PrivateOutput::take().and_then(|output| Ok((output, read_request()?)));
+    let output = or_exit(PrivateOutput::take());
+    let request = or_exit(read_request(stdin()));
+    or_exit(close_input());
     let start = Instant::now();
-    let (output, request) = output_and_request.unwrap_or_else(|error| exit_with_error(&error));
     match &request.order {
         Some(order) if is_fork => confine::confine_fork(order),
         Some(order) => confine::confine_self(order),
@@ -74,62 +81,83 @@ fn handle_request(harness: Harness, is_fork: bool) -> ! {
         node::debugger::wait();
     }
     let record = execute::run(harness, &request, start).bounded();
-    let status = match record.verdict {
-        Verdict::Pass => EXIT_PASSED,
-        Verdict::Fail => EXIT_FAILED,
-    };
-    let mut line = serde_json::to_vec(&record).unwrap_or_default();
-    line.push(b'\n');
-    if let Err(error) = output.write(&line) {
+    write_output(&output, &record.to_line());
+    exit_after(&record)
+}
+
+/// Handles one request after another as a [worker], until a run cannot be undone.
+fn serve_as_worker(harness: Harness) -> ! {
+    let streams = (or_exit(take_input()), or_exit(PrivateOutput::take()));
+    let (input, output) = &*Box::leak(Box::new(streams));
+    let sandbox_config = std::env::args_os().skip_while(|word| word != worker::ARGUMENT).nth(1);
+    if let Some(config) = sandbox_config {
+        confine::confine_self(&config.to_string_lossy());
+    }
+    labrt::host::prepare_thread(HEAP_BYTES);
+    harden();
+    keep_proc_self_open();
+    labrt::worker::repeat(move |reuse| {
+        let earlier_cpu_s = execute::cpu_s();
+        let request = or_exit(read_request(input.as_fd()));
+        let mut record = execute::run(harness, &request, Instant::now()).bounded();
+        record.cpu_s = (record.cpu_s - earlier_cpu_s).max(0.0);
+        let line = record.to_line();
+        let line_and_mark = [line.trim_ascii_end(), worker::READY].concat();
+        if reuse.is_possible() {
+            write_output(output, &line_and_mark);
+        } else {
+            write_output(output, &line);
+            exit_after(&record);
+        }
+    })
+}
+
+/// Turns this process into a [fork server](runner::fork_server). Returns only in the forked runs.
+fn serve_forks() -> io::Result<()> {
+    let control = std::os::fd::OwnedFd::from(PrivateOutput::take()?.into_file()).into();
+    let order = read_line(stdin())?;
+    close_input()?;
+    if !order.is_empty() {
+        confine::confine_self(&String::from_utf8_lossy(&order));
+    }
+    harden();
+    labrt::host::prepare_thread(HEAP_BYTES);
+    node::template::fork_runs(control)
+}
+
+fn write_output(output: &PrivateOutput, bytes: &[u8]) {
+    if let Err(error) = output.write(bytes) {
         eprintln!("harness: cannot write the result of the run: {error}");
         exit_now(EXIT_FAILED);
     }
-    exit_now(status)
 }
 
-/// Turns this process into a [fork server](runner::fork_server) if the arguments request it.
-/// Returns `true` in each forked run, and `false` if no fork server was requested.
-fn fork_if_requested(harness: Harness) -> io::Result<bool> {
-    let has_argument = |argument| std::env::args_os().any(|word| word == argument);
-    let reuses_memory = has_argument(fork_server::REUSE_MEMORY);
-    if !reuses_memory && !has_argument(fork_server::ARGUMENT) {
-        return Ok(false);
-    }
-    let control = std::os::fd::OwnedFd::from(PrivateOutput::take()?.into_file()).into();
-    let order = read_input_line()?;
-    if !order.is_empty() {
-        let confine =
-            if reuses_memory { confine::confine_self_and_forks } else { confine::confine_self };
-        confine(&String::from_utf8_lossy(&order));
-    }
-    harden();
-    labrt::host::prepare_thread(if reuses_memory { REUSED_HEAP_BYTES } else { HEAP_BYTES });
-    if reuses_memory {
-        keep_proc_self_open();
-        node::template::serve_in_own_memory(&control, &|| handle_request(harness, true));
-    }
-    node::template::fork_runs(control)?;
-    Ok(true)
+/// Exits with the status for the verdict in `record`. The process exits without cleanup, because
+/// `labrt` threads are still suspended in the middle of their work.
+fn exit_after(record: &Record) -> ! {
+    exit_now(match record.verdict {
+        Verdict::Pass => EXIT_PASSED,
+        Verdict::Fail => EXIT_FAILED,
+    })
 }
 
 fn invalid_data_error(message: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
-/// Reads the single line on standard input, and then closes standard input permanently.
+/// Reads one line from `input`, whose writer sends nothing else until it has a response.
 ///
 /// The function bypasses the standard library's input buffer, because that buffer would retain a
 /// copy of the run's secret nonce.
-fn read_input_line() -> io::Result<Vec<u8>> {
+fn read_line(input: BorrowedFd<'_>) -> io::Result<Vec<u8>> {
     let mut text = Vec::with_capacity(MAX_REQUEST_BYTES);
-    while text.len() < MAX_REQUEST_BYTES {
-        match rustix::io::read(stdin(), rustix::buffer::spare_capacity(&mut text)) {
+    while text.len() < MAX_REQUEST_BYTES && !text.ends_with(b"\n") {
+        match rustix::io::read(input, rustix::buffer::spare_capacity(&mut text)) {
             Ok(0) => break,
             Ok(_) | Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(error.into()),
         }
     }
-    close_input()?;
     text.pop_if(|last| *last == b'\n').ok_or_else(|| {
         invalid_data_error(format!(
             "the test program received no request on standard input. {RUN_COMMAND_HINT}"
@@ -138,8 +166,8 @@ fn read_input_line() -> io::Result<Vec<u8>> {
     Ok(text)
 }
 
-fn read_request() -> io::Result<Request> {
-    let request: Request = serde_json::from_slice(&read_input_line()?).map_err(|error| {
+fn read_request(input: BorrowedFd<'_>) -> io::Result<Request> {
+    let request = Request::from_json(&read_line(input)?).map_err(|error| {
         invalid_data_error(format!("cannot parse the request on standard input: {error}"))
     })?;
     if request.protocol != PROTOCOL {

@@ -136,14 +136,6 @@ pub(super) fn fork_deny_rules(options: &FilterOptions) -> DenyRules {
     calls
 }
 
-/// Returns the rules that deny starting a child process and calling `kill`. Threads and sibling
-/// processes can still be started.
-pub(super) fn child_process_deny_rules() -> DenyRules {
-    let child = match_all([arg_masked_eq(0, libc::CLONE_THREAD | libc::CLONE_PARENT, 0)]);
-    let always_denied = FORK_CALLS.iter().chain(&[libc::SYS_kill]).map(|call| (*call, Vec::new()));
-    always_denied.chain([(libc::SYS_clone, vec![child])]).collect()
-}
-
 /// Returns the rules for system calls that a process may apply only to itself.
 fn self_only_rules(options: &FilterOptions) -> DenyRules {
     let other_process = || vec![match_all([arg_ne(0, 0)])];

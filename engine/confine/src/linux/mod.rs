@@ -32,7 +32,7 @@ use rustix::thread::set_no_new_privs;
 use crate::launch_config::{LaunchConfig, ProbeResult};
 use crate::protection::NotInForce;
 use crate::{Error, Rules, Seal, entry};
-use deny_rules::{child_process_deny_rules, fork_deny_rules};
+use deny_rules::fork_deny_rules;
 use filter_options::FilterOptions;
 
 /// The part of `/proc` that a program may read by default, which is its whole `/proc/self` folder.
@@ -85,12 +85,6 @@ pub(crate) fn confine_fork(config: &LaunchConfig) -> Result<(), Error> {
         seccomp::add_filter(fork_deny_rules(&FilterOptions::new(config)))?;
     }
     Ok(())
-}
-
-/// Prevents a fork server and its forks from starting child processes. They can still start sibling
-/// processes, which have the same parent as the caller.
-pub(crate) fn deny_child_processes(config: &LaunchConfig) -> Result<(), Error> {
-    if config.seccomp { seccomp::add_filter(child_process_deny_rules()) } else { Ok(()) }
 }
 
 fn readable_proc_paths(config: &LaunchConfig) -> &'static [&'static str] {

@@ -133,7 +133,7 @@ impl Frames {
     pub(crate) fn suite_location(&self) -> Option<String> {
         for address in self.user_addresses() {
             let Some(crate_root) = crate_root_file(address) else { continue };
-            if !is_judge_code(&crate_root) {
+            if !is_judge_code(crate_root) {
                 return None;
             }
             // Check the file of the source line as well as the crate, because the toolkit's generic
@@ -156,14 +156,14 @@ impl Frames {
     pub(crate) fn has_submission_code(&self) -> bool {
         self.user_addresses()
             .filter_map(crate_root_file)
-            .any(|crate_root| !is_judge_code(&crate_root))
+            .any(|crate_root| !is_judge_code(crate_root))
     }
 
     /// Returns the addresses that are outside the runtime and the standard library, innermost
     /// first.
     fn user_addresses(&self) -> impl Iterator<Item = usize> {
         let addresses = self.addresses[..self.count].iter().copied();
-        addresses.filter(|address| crate_root_file(*address).is_none_or(|file| is_user_code(&file)))
+        addresses.filter(|address| crate_root_file(*address).is_none_or(is_user_code))
     }
 }
 

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use crate::context;
 use crate::disk::{self, Held};
-use crate::os::{self, Frames, threads};
+use crate::os::{self, Frames, threads, worker};
 use crate::panics;
 use crate::printing;
 use crate::sim::Sim;
@@ -236,6 +236,7 @@ unsafe extern "C" fn pthread_create(
     function: extern "C-unwind" fn(*mut c_void) -> *mut c_void,
     argument: *mut c_void,
 ) -> c_int {
+    worker::retire();
     if let Some(sim) = context::sim_in_task() {
         let text = "started an OS thread, which the simulation cannot control. Start threads with \
                     `labrt::thread::spawn` instead";

@@ -4,8 +4,21 @@
 use std::io;
 use std::ops::Range;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use corosensei::stack::{DefaultStack, Stack, StackPointer};
+
+use super::worker::{self, kept_between_runs};
+
+/// Preallocated stacks begin at different multiples of this offset within a page. Otherwise, the
+/// most used bytes of all stacks would compete for the same few lines of the CPU's cache.
+const STACK_OFFSET_BYTES: usize = 320;
+const STACK_OFFSET_COUNT: usize = 13;
+
+kept_between_runs! {
+    /// The end of the stacks in the [`StackReserve`] that are already accessible.
+    static OPENED_RESERVE_END: AtomicUsize = AtomicUsize::new(0);
+}
 
 /// The stack of a lab thread. Its lowest page is a guard page.
 pub(crate) enum ThreadStack {
@@ -15,8 +28,8 @@ pub(crate) enum ThreadStack {
     Preallocated(Range<StackPointer>),
 }
 
-// SAFETY: in both variants, the stack consists of whole pages that nothing else uses, and has a
-// guard page below it.
+// SAFETY: in both variants, the stack has an aligned base and a guard page below it, and nothing
+// else uses its memory.
 unsafe impl Stack for ThreadStack {
     fn base(&self) -> StackPointer {
         match self {
@@ -41,6 +54,7 @@ impl ThreadStack {
 
     /// Maps a single stack of `bytes` bytes.
     pub(crate) fn new(bytes: usize) -> io::Result<Self> {
+        worker::retire();
         DefaultStack::new(bytes).map(Self::Mapped)
     }
 
@@ -53,47 +67,42 @@ impl ThreadStack {
     ) -> impl Iterator<Item = Self> + use<> {
         let size = size_with_guard(bytes);
         let reserved = reserve.take(count * size);
-        let is_accessible = reserved.is_some() && reserve.is_accessible;
+        let is_accessible = reserved.as_ref().is_some_and(|area| {
+            OPENED_RESERVE_END.fetch_max(area.end, Ordering::Relaxed) >= area.end
+        });
         let area = reserved.or_else(|| reserve_addresses(count * size));
-        let area = area.filter(|area| is_accessible || allow_access(area));
-        let stack_at = move |bottom: usize| {
-            let start = StackPointer::new(bottom)
-                .filter(|_| is_accessible || install_guard_page(bottom))?;
-            Some(Self::Preallocated(start..start.checked_add(size)?))
+        let open = |area: &Range<usize>| {
+            allow_access(area) && area.clone().step_by(size).all(install_guard_page)
         };
-        area.unwrap_or_default().step_by(size).map_while(stack_at)
+        let area = area.filter(|area| is_accessible || open(area)).unwrap_or_else(|| {
+            // A later run of a worker would take the area for accessible.
+            worker::retire();
+            0..0
+        });
+        let stack_at = move |(index, bottom): (usize, usize)| {
+            let start = StackPointer::new(bottom)?;
+            let offset = index % STACK_OFFSET_COUNT * STACK_OFFSET_BYTES;
+            Some(Self::Preallocated(start..start.checked_add(size - offset)?))
+        };
+        area.step_by(size).enumerate().map_while(stack_at)
     }
 }
 
 /// Address space that is reserved for stacks.
 ///
-/// A thread's stack gets the same address whether or not the space was [made
-/// accessible](Self::make_accessible) in advance. This matters because some hash maps derive their
-/// seed from a stack address.
+/// The stacks in this space have the same addresses in every run, even in a worker. This matters
+/// because some hash maps derive their seed from a stack address.
 pub(crate) struct StackReserve {
     free: Range<usize>,
-    is_accessible: bool,
 }
 
 impl StackReserve {
-    pub(crate) const EMPTY: Self = Self { free: 0..0, is_accessible: false };
+    pub(crate) const EMPTY: Self = Self { free: 0..0 };
 
     /// Reserves address space for `count` stacks of `bytes` bytes each. The reserve is empty if the
     /// mapping fails.
     pub(crate) fn new(count: usize, bytes: usize) -> Self {
-        Self {
-            free: reserve_addresses(count * size_with_guard(bytes)).unwrap_or_default(),
-            is_accessible: false,
-        }
-    }
-
-    /// Makes all remaining stacks accessible, and returns their address range. `bytes` is the size
-    /// of one stack.
-    pub(crate) fn make_accessible(&mut self, bytes: usize) -> Range<usize> {
-        let range = self.free.clone();
-        self.is_accessible = allow_access(&range)
-            && range.clone().step_by(size_with_guard(bytes)).all(install_guard_page);
-        range
+        Self { free: reserve_addresses(count * size_with_guard(bytes)).unwrap_or_default() }
     }
 
     fn take(&mut self, bytes: usize) -> Option<Range<usize>> {
@@ -103,17 +112,18 @@ impl StackReserve {
     }
 }
 
-/// Returns the total size of a stack of `bytes` bytes and its guard page, rounded up to whole
-/// pages.
+/// Returns the total size of a stack of `bytes` bytes, its offset and its guard page, rounded up to
+/// whole pages.
 fn size_with_guard(bytes: usize) -> usize {
     let page = page_bytes();
-    page + bytes.next_multiple_of(page)
+    page + (bytes + (STACK_OFFSET_COUNT - 1) * STACK_OFFSET_BYTES).next_multiple_of(page)
 }
 
 /// Reserves `bytes` bytes of address space. The memory is inaccessible until [`allow_access`] is
 /// called.
-fn reserve_addresses(bytes: usize) -> Option<Range<usize>> {
-    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS;
+pub(super) fn reserve_addresses(bytes: usize) -> Option<Range<usize>> {
+    worker::retire();
+    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE;
     // SAFETY: the kernel chooses an unused address, so no existing mapping is affected.
     let area = unsafe { libc::mmap(std::ptr::null_mut(), bytes, libc::PROT_NONE, flags, -1, 0) };
     let start = area.expose_provenance();
@@ -121,7 +131,7 @@ fn reserve_addresses(bytes: usize) -> Option<Range<usize>> {
 }
 
 /// Makes an area from [`reserve_addresses`] readable and writable. Returns `true` on success.
-fn allow_access(area: &Range<usize>) -> bool {
+pub(super) fn allow_access(area: &Range<usize>) -> bool {
     let start = std::ptr::with_exposed_provenance_mut(area.start);
     // SAFETY: the area is not in use yet.
     unsafe { libc::mprotect(start, area.len(), libc::PROT_READ | libc::PROT_WRITE) == 0 }
@@ -140,7 +150,7 @@ fn install_guard_page(address: usize) -> bool {
 }
 
 /// Returns the page size in bytes. It is 4 KiB on x86-64, and 4, 16 or 64 KiB on ARM64.
-fn page_bytes() -> usize {
+pub(super) fn page_bytes() -> usize {
     // SAFETY: `sysconf` takes and returns only integers.
     unsafe { libc::sysconf(libc::_SC_PAGESIZE) as usize }
 }

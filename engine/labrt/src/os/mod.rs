@@ -7,6 +7,8 @@
 //! | `clocks` | disables direct access to the system's clocks |
 //! | `cpu_time` | measures the CPU time of threads and processes |
 //! | `memory` | prepares stacks and the heap once, for use by many forks |
+//! | [`worker`] | restores a process between runs, and provides the allocator |
+//! | `executable` | finds the segments of the running executable |
 //! | [`overflow`] | reports a stack overflow in a lab thread |
 //! | [`frames`] | captures and resolves backtraces |
 //! | [`symbols`] | resolves addresses with the program's debug information |
@@ -21,6 +23,7 @@
 pub(crate) mod clocks;
 mod cpu_time;
 pub(crate) mod debugger;
+mod executable;
 mod frames;
 pub(crate) mod guest;
 mod interpose;
@@ -31,6 +34,7 @@ pub(crate) mod source_paths;
 pub(crate) mod supervisor;
 pub mod symbols;
 pub(crate) mod threads;
+pub mod worker;
 
 use std::ptr;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -8,12 +8,13 @@
 //! for a stuck program.
 
 use std::ffi::{c_int, c_void};
+use std::os::unix::thread::JoinHandleExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Mutex, Once, PoisonError};
 use std::time::Duration;
 
-use super::{Frames, cpu_time, overflow, signals};
+use super::{Frames, cpu_time, overflow, signals, worker};
 use crate::sim::Progress;
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::{context, foreign_thread};
@@ -38,8 +39,9 @@ pub(crate) struct SimThread<T> {
     thread: ThreadId,
 }
 
+/// The C library's ID of an OS thread.
 #[derive(Clone, Copy)]
-struct ThreadId(libc::pthread_t);
+pub(super) struct ThreadId(libc::pthread_t);
 
 /// The name, source location and backtrace of an interrupted lab thread.
 #[derive(Debug, Default)]
@@ -55,29 +57,36 @@ static CAPTURED_FRAMES: Mutex<Option<Frames>> = Mutex::new(None);
 static CAPTURED_LAST_CALL: Mutex<Option<(String, String)>> = Mutex::new(None);
 static HANDLER_FINISHED: AtomicBool = AtomicBool::new(false);
 
-/// Runs `body` on a new OS thread. The thread sleeps forever after `body` returns, because the
-/// program's thread-local destructors must not run after the simulation has ended.
+/// Runs `body` on a worker's thread for simulations, or on a new OS thread outside a worker.
 ///
 /// # Panics
 /// Panics if the OS thread cannot be created.
 pub(crate) fn spawn_sim_thread<T: Send + 'static>(
     body: impl FnOnce() -> T + Send + 'static,
 ) -> SimThread<T> {
-    install_handler();
-    let (id_sender, id_receiver) = channel();
     let (result_sender, result) = channel();
-    std::thread::Builder::new()
-        .name("world".into())
-        .spawn(move || {
-            overflow::install();
-            super::interpose::detect_parker_address();
-            let _ = id_sender.send(current_thread_id());
-            let _ = result_sender.send(body());
-            sleep_forever()
-        })
-        .expect("an OS thread for the world");
-    let thread = id_receiver.recv().expect("the world's thread has started");
+    let job = move || drop(result_sender.send(body()));
+    let thread = match worker::sim_thread::take() {
+        Some(thread) => thread.execute(Box::new(job)),
+        None => spawn_prepared_thread(job),
+    };
     SimThread { result, thread }
+}
+
+/// Runs `job` on a new OS thread that can execute simulations. The thread sleeps forever after
+/// `job` returns, because the program's thread-local destructors must not run after the simulation
+/// has ended.
+pub(super) fn spawn_prepared_thread(job: impl FnOnce() + Send + 'static) -> ThreadId {
+    install_handler();
+    let thread = std::thread::Builder::new().name("world".into()).spawn(move || {
+        overflow::install();
+        super::interpose::detect_parker_address();
+        job();
+        sleep_forever()
+    });
+    // Do not drop the handle, which would detach the thread. The ID of a detached thread becomes
+    // invalid if a bug in labrt ends the thread.
+    ThreadId(thread.expect("an OS thread for the world").into_pthread_t() as _)
 }
 
 impl<T> SimThread<T> {
@@ -94,6 +103,7 @@ impl<T> SimThread<T> {
                 Ok(result) => return Ok(result),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {
+                    worker::retire();
                     let message = "the OS thread that runs the simulation exited unexpectedly. \
                                    This is a bug in the labrt runtime";
                     return Err(RuntimeFailure::new(VerdictKind::Panic, message));
@@ -175,11 +185,6 @@ impl InterruptedThread {
     }
 }
 
-fn current_thread_id() -> ThreadId {
-    // SAFETY: `pthread_self` only returns the ID of the calling thread.
-    ThreadId(unsafe { libc::pthread_self() })
-}
-
 /// Returns the CPU time that the thread has used, or `None` if its clock cannot be read.
 fn thread_cpu_time(thread: ThreadId) -> Option<Duration> {
     let mut clock = 0;
@@ -205,6 +210,7 @@ fn install_handler() {
 fn interrupt(thread: ThreadId) -> InterruptedThread {
     static INTERRUPT_LOCK: Mutex<()> = Mutex::new(());
     let _guard = INTERRUPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    worker::retire();
     HANDLER_FINISHED.store(false, Ordering::Release);
     // SAFETY: the simulation's thread never exits, so its ID is valid. The signal handler is
     // installed.

@@ -14,18 +14,20 @@
 //! symbols::look_up(elect as fn() as usize + 1, |symbol| println!("{:?}", symbol.readable_name()));
 //! ```
 
-use std::ffi::c_void;
+use std::collections::BTreeMap;
 use std::fs::File;
-use std::ops::Range;
 use std::os::fd::AsRawFd;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::ptr;
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use addr2line::gimli::{self, Dwarf, EndianSlice, NativeEndian};
 use addr2line::{Context, Location};
 use object::read::elf::ElfFile64;
-use object::{Object, ObjectSection, SymbolMap, SymbolMapName};
+use object::{Object, ObjectSection, ObjectSymbol};
+
+use super::executable::Executable;
+use super::worker::{arena, kept_between_runs};
 
 /// The function and the source location that an address resolves to.
 #[derive(Clone, Copy, Debug)]
@@ -56,8 +58,9 @@ pub fn open() {
 /// Resolves the return address `address`, and calls `callback` for each function that contains the
 /// call, innermost first. There are several functions if some were inlined, and none if the address
 /// is unknown.
-pub fn look_up(address: usize, mut callback: impl FnMut(Symbol<'_>)) {
-    with_debug_info(address, |debug_info, address| debug_info.look_up(address, &mut callback));
+pub fn look_up(address: usize, callback: impl FnMut(Symbol<'_>)) {
+    let symbols = with_debug_info(address, |debug_info, address| Some(debug_info.symbols(address)));
+    symbols.unwrap_or_default().iter().copied().for_each(callback);
 }
 
 /// Returns the root source file, such as `…/src/lib.rs`, of the crate that contains the return
@@ -65,30 +68,35 @@ pub fn look_up(address: usize, mut callback: impl FnMut(Symbol<'_>)) {
 ///
 /// This function is fast. In contrast, the first [lookup](look_up) of an address in a crate takes
 /// time proportional to the size of the crate, and the standard library is large.
-pub(super) fn crate_root_file(address: usize) -> Option<PathBuf> {
-    with_debug_info(address, |debug_info, address| debug_info.crate_root_file(address).cloned())
+pub(super) fn crate_root_file(address: usize) -> Option<&'static Path> {
+    with_debug_info(address, |debug_info, address| debug_info.crate_root_file(address))
 }
 
 /// Returns whether `address` is in the program's executable rather than in a shared library. This
 /// function may be called from a signal handler.
 pub(crate) fn is_in_executable(address: usize) -> bool {
-    executable_layout().1.contains(&address)
+    Executable::find().contains(address)
 }
 
-/// The contents of the executable, mapped into memory.
-static EXECUTABLE: OnceLock<Option<&'static [u8]>> = OnceLock::new();
-/// The parsed debug information. It is loaded on the first lookup.
-static DEBUG_INFO: Mutex<Option<DebugInfo>> = Mutex::new(None);
+kept_between_runs! {
+    /// The contents of the executable, mapped into memory.
+    static EXECUTABLE: OnceLock<Option<&'static [u8]>> = OnceLock::new();
+}
+kept_between_runs! {
+    /// The parsed debug information. It is loaded on the first lookup, which takes longer than most
+    /// runs.
+    static DEBUG_INFO: Mutex<Option<DebugInfo>> = Mutex::new(None);
+}
 
 type Bytes = EndianSlice<'static, NativeEndian>;
 
 struct DebugInfo {
+    file: ElfFile64<'static, object::NativeEndian>,
     /// The address ranges of each crate's code, together with the crate's root source file.
-    crates: Vec<(gimli::Range, PathBuf)>,
+    crates: Vec<(gimli::Range, &'static Path)>,
     lines: Context<Bytes>,
-    /// The symbol table, which lists the functions that were not inlined. It provides the names
-    /// that are missing in `lines`.
-    functions: SymbolMap<SymbolMapName<'static>>,
+    /// The results of earlier lookups, by address.
+    symbols: BTreeMap<u64, &'static [Symbol<'static>]>,
 }
 
 /// Returns the contents of the executable. The first call maps the executable into memory.
@@ -119,32 +127,52 @@ impl DebugInfo {
         let dwarf = Dwarf::load(section).ok()?;
         let crates = read_crate_ranges(&dwarf);
         let lines = Context::from_dwarf(dwarf).ok()?;
-        Some(Self { crates, lines, functions: file.symbol_map() })
+        Some(Self { file, crates, lines, symbols: BTreeMap::new() })
     }
 
-    fn crate_root_file(&self, address: u64) -> Option<&PathBuf> {
+    fn crate_root_file(&self, address: u64) -> Option<&'static Path> {
         let contains_address =
             |(range, _): &&(gimli::Range, _)| (range.begin..range.end).contains(&address);
-        self.crates.iter().find(contains_address).map(|(_, file)| file)
+        self.crates.iter().find(contains_address).map(|(_, file)| *file)
     }
 
-    fn look_up(&self, address: u64, callback: &mut impl FnMut(Symbol<'_>)) -> Option<()> {
-        let symbol_name = self.functions.containing(address).map(SymbolMapName::name);
-        let mut frames = self.lines.find_frames(address).skip_all_loads().ok()?;
-        while let Some(frame) = frames.next().ok()? {
+    /// Returns the functions that contain `address`, innermost first.
+    fn symbols(&mut self, address: u64) -> &'static [Symbol<'static>] {
+        if !self.symbols.contains_key(&address) {
+            self.symbols.insert(address, self.read_symbols(address).leak());
+        }
+        self.symbols[&address]
+    }
+
+    fn read_symbols(&self, address: u64) -> Vec<Symbol<'static>> {
+        let leak = |text: &str| &*text.to_owned().leak();
+        let mut symbols = Vec::new();
+        let Ok(mut frames) = self.lines.find_frames(address).skip_all_loads() else {
+            return symbols;
+        };
+        while let Ok(Some(frame)) = frames.next() {
             let name = frame.function.as_ref().and_then(|function| function.raw_name().ok());
             let has_no_line =
                 frame.location.as_ref().is_none_or(|location| location.line.is_none());
             let location = if has_no_line { self.line_before(address) } else { frame.location };
             let location = location.as_ref();
-            callback(Symbol {
-                file: location.and_then(|location| location.file).map(Path::new),
+            symbols.push(Symbol {
+                file: location.and_then(|location| location.file).map(leak).map(Path::new),
                 line: location.and_then(|location| location.line).unwrap_or_default(),
                 column: location.and_then(|location| location.column).unwrap_or_default(),
-                name: name.as_deref().or(symbol_name),
+                name: name.as_deref().map(leak).or_else(|| self.name_in_symbol_table(address)),
             });
         }
-        Some(())
+        symbols
+    }
+
+    /// Returns the name of the function that contains `address` and was not inlined. The symbol
+    /// table provides the names that are missing in `lines`.
+    fn name_in_symbol_table(&self, address: u64) -> Option<&'static str> {
+        let mut functions = self.file.symbols().filter(ObjectSymbol::is_definition);
+        let function =
+            functions.find(|function| address.wrapping_sub(function.address()) < function.size());
+        function?.name().ok()
     }
 
     /// Returns the location of the nearest instruction before `address` that has a source line.
@@ -163,7 +191,7 @@ impl DebugInfo {
 ///
 /// A crate is compiled in several codegen units. Each unit has its own address ranges, and a
 /// name like `src/lib.rs/@/mine.0123456789abcdef-cgu.0`. Units that cannot be read are skipped.
-fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
+fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, &'static Path)> {
     let to_string = |bytes: Bytes| String::from_utf8_lossy(bytes.slice()).into_owned();
     let mut crate_ranges = Vec::new();
     let mut units = dwarf.units();
@@ -172,9 +200,10 @@ fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
         let Some(name) = unit.name.map(to_string) else { continue };
         let folder = unit.comp_dir.map_or_default(to_string);
         let file = Path::new(&folder).join(name.split("/@/").next().unwrap_or_default());
+        let file = &*file.leak();
         let Ok(mut ranges) = dwarf.unit_ranges(&unit) else { continue };
         while let Ok(Some(range)) = ranges.next() {
-            crate_ranges.push((range, file.clone()));
+            crate_ranges.push((range, file));
         }
     }
     crate_ranges
@@ -182,53 +211,24 @@ fn read_crate_ranges(dwarf: &Dwarf<Bytes>) -> Vec<(gimli::Range, PathBuf)> {
 
 /// Calls `query` with the debug information, and with the address of the call that precedes the
 /// return address `address`. Returns `None` if the address is outside the executable.
-fn with_debug_info<T>(
+///
+/// `query` bypasses the arena, because the debug information parses its tables on demand and caches
+/// them. The result must therefore not own memory.
+fn with_debug_info<T: Copy>(
     address: usize,
-    query: impl FnOnce(&DebugInfo, u64) -> Option<T>,
+    query: impl FnOnce(&mut DebugInfo, u64) -> Option<T>,
 ) -> Option<T> {
-    let (start, loaded_range) = executable_layout();
-    if !loaded_range.contains(&address) {
+    let executable = Executable::find();
+    if !executable.contains(address) {
         return None;
     }
-    let mut debug_info = DEBUG_INFO.lock().unwrap_or_else(PoisonError::into_inner);
-    if debug_info.is_none() {
-        *debug_info = DebugInfo::read();
-    }
-    query(debug_info.as_ref()?, (address - start - 1) as u64)
-}
-
-/// Returns the base address of the executable, and the address range that it occupies in
-/// memory.
-fn executable_layout() -> (usize, Range<usize>) {
-    unsafe extern "C" fn read_first_object(
-        info: *mut libc::dl_phdr_info,
-        _size: usize,
-        result: *mut c_void,
-    ) -> i32 {
-        // SAFETY: the dynamic linker passes a valid `dl_phdr_info`, and the pointer that we
-        // gave to `dl_iterate_phdr`.
-        let (program_info, layout) =
-            unsafe { (&*info, &mut *result.cast::<(usize, Range<usize>)>()) };
-        // SAFETY: `dlpi_phdr` points to an array of `dlpi_phnum` program headers.
-        let headers = unsafe {
-            std::slice::from_raw_parts(program_info.dlpi_phdr, usize::from(program_info.dlpi_phnum))
-        };
-        let start = program_info.dlpi_addr as usize;
-        let end = |header: &libc::Elf64_Phdr| (header.p_vaddr + header.p_memsz) as usize;
-        let segments = headers.iter().filter(|header| header.p_type == libc::PT_LOAD);
-        // Start the range at the first segment. An executable with fixed addresses has the base
-        // address 0, but nothing is loaded there.
-        let lowest_address =
-            segments.clone().map(|header| header.p_vaddr as usize).min().unwrap_or(0);
-        *layout =
-            (start, start + lowest_address..start + segments.map(end).max().unwrap_or_default());
-        // Return 1 to stop the iteration, because the first object is the executable itself.
-        1
-    }
-    let mut layout = (0, 0..0);
-    // SAFETY: the pointer refers to a live variable of the type that the callback writes.
-    unsafe { libc::dl_iterate_phdr(Some(read_first_object), (&raw mut layout).cast()) };
-    layout
+    arena::bypass(|| {
+        let mut debug_info = DEBUG_INFO.lock().unwrap_or_else(PoisonError::into_inner);
+        if debug_info.is_none() {
+            *debug_info = DebugInfo::read();
+        }
+        query(debug_info.as_mut()?, (address - executable.base - 1) as u64)
+    })
 }
 
 #[cfg(test)]

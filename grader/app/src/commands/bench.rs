@@ -15,7 +15,7 @@ use protocol::{Isolation, harmless};
 use reports::model::Totals;
 use reports::units::plural;
 use reports::{Shard, Writer};
-use runner::fork_server::ForkServers;
+use runner::Workers;
 use runner::shares::Shares;
 use scenario::{Millis, Options};
 
@@ -126,9 +126,9 @@ fn measure_all(
     interrupt: &Interrupt,
 ) -> Result<Metrics> {
     let mut harness = build::harness_for(source, Needs::all(Isolation::None), base, interrupt)?;
-    // Use the faster fork servers that are meant for the user's own code. The submission is already
-    // trusted, because the runtime benchmark runs it without a sandbox.
-    harness.program.fork_servers = ForkServers::for_own_code();
+    // Use workers, which are meant for the user's own code. The submission is already trusted,
+    // because the runtime benchmark runs it without a sandbox.
+    harness.program.workers = Some(Workers::default());
     let mapreduce = mapreduce.map_or_else(|| build::mapreduce(base, interrupt), Ok)?;
     let mut metrics = measure_runtime(&harness, interrupt)?;
     let runs =

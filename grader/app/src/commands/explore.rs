@@ -9,7 +9,7 @@ use reports::exploration::{self, Conclusion, Exploration, Violation};
 use reports::terms::Terms;
 use reports::units::plural;
 use reports::{Shard, Writer};
-use runner::fork_server::ForkServers;
+use runner::Workers;
 use runner::shares::Shares;
 use scenario::Scenario;
 
@@ -59,7 +59,7 @@ fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -
         );
     }
     if plan.is_own_code {
-        harness.program.fork_servers = ForkServers::for_own_code();
+        harness.program.workers = Some(Workers::default());
     }
     // `--isolation auto` isolates the first run of each test. An exploration has no tests, so none
     // of its runs is treated as a first run.

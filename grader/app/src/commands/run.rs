@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use reports::remarks::Subject;
 use reports::{Report, TestVerdict, Writer};
-use runner::fork_server::ForkServers;
+use runner::Workers;
 use runner::shares::Shares;
 
 use self::publish::format_heading;
@@ -124,7 +124,7 @@ impl RunCommand<'_> {
         logs.hidden_tests = base.tests_to_hide();
         let mut harness = self.build_harness(interrupt)?;
         if plan.tests.environment.is_trusted {
-            harness.program.fork_servers = ForkServers::for_own_code();
+            harness.program.workers = Some(Workers::default());
         }
         let is_for_points = self.is_for_points();
         if is_for_points || plan.tests.environment.is_strict() {

@@ -114,7 +114,8 @@ pub(super) fn build(
         )
     });
     let source = format!(
-        "pub fn main(submission: fn() -> contracts::Submission) -> std::process::ExitCode {{\n\
+        "pub use harness::Allocator;\n\
+         pub fn main(submission: fn() -> contracts::Submission) -> std::process::ExitCode {{\n\
          if std::env::args_os().nth(1).is_some_and(|word| word == {LIST_ORIGINS:?}) {{\n\
          {}\nreturn std::process::ExitCode::SUCCESS;\n}}\n\
          harness::main_with(&[{}], submission)\n}}\n",
@@ -127,7 +128,8 @@ pub(super) fn build(
         builder.build(&CompileUnit::generated(MAIN_LIBRARY, &source, dependencies, error))?;
     let files = builder.built_files.clone();
 
-    let source = "fn main() -> std::process::ExitCode {\n\
+    let source = "#[global_allocator]\nstatic ALLOCATOR: course::Allocator = course::Allocator;\n\
+                  fn main() -> std::process::ExitCode {\n\
                   course::main(|| contracts::Submission::new(\"none\"))\n}\n";
     let dependencies =
         vec![builder.library("contracts"), (MAIN_LIBRARY.to_owned(), harness.clone())];

@@ -276,12 +276,27 @@ impl StagedBuild<'_> {
         Ok(search.run(&code))
     }
 
+    /// Returns whether the submission or one of its libraries may define the global allocator.
+    ///
+    /// Such a program does not get the toolkit's allocator, so each of its runs has a new process.
+    /// That also protects the memory of C libraries, which a worker would not restore.
+    fn may_have_own_allocator(&self) -> bool {
+        let Code::Sources(sources) = &self.inputs.code else { return false };
+        self.builder.settings.may_run_before_main()
+            || sources.files.iter().any(|(_, text)| text.contains("global_allocator"))
+    }
+
     /// Links `library` into a program that calls the `main` function of the crate that runs the
     /// submission (`node` or `harness`). `name` is the name of that crate, and `host` is its
     /// library file.
     fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), BuildError> {
+        let allocator = if self.may_have_own_allocator() {
+            String::new()
+        } else {
+            format!("#[global_allocator]\nstatic ALLOCATOR: {name}::Allocator = {name}::Allocator;\n")
+        };
         let main = format!(
-            "fn main() -> std::process::ExitCode {{\n    \
+            "{allocator}fn main() -> std::process::ExitCode {{\n    \
              let submission: fn() -> contracts::Submission = submission::submission;\n    \
              {name}::main(submission)\n}}\n"
         );

@@ -17,10 +17,12 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `selection` | decides which tests the command line selects |
+//! | `parallel_runs` | executes the runs of one test in parallel |
 //! | `printer` | prints the results as libtest does |
 //! | `shared_time` | enforces the time limits that several suites share |
 //! | `report` | formats failures and replay commands |
 
+mod parallel_runs;
 mod printer;
 mod report;
 mod selection;
@@ -37,8 +39,9 @@ use protocol::test_setup::TestSetup;
 use protocol::{Cause, Clock, Failure, FailureKind, Record, Request};
 use runner::shares::{Load, Shares};
 use runner::solo_run::SoloRuns;
-use runner::{Ending, RunResult};
+use runner::{CancelToken, Ending, Program, RunResult, Workers};
 
+use crate::judge::TestRunner;
 use crate::settings::{Settings, WarningPolicy};
 use crate::setup::{self, ListedTest};
 use crate::{Harness, judge};
@@ -101,6 +104,7 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
     let original_run = is_replay.then(|| settings.original_run.unwrap_or_default());
     let session = Session {
         setup,
+        program: Program { workers: Some(Workers::default()), ..judge::program(setup)? },
         arguments,
         settings: Settings { original_run, ..settings },
         shared_time: SharedTime::default(),
@@ -115,6 +119,7 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
 /// The state that the tests of one command share.
 struct Session<'a> {
     setup: &'a TestSetup,
+    program: Program,
     arguments: &'a Arguments,
     settings: Settings,
     shared_time: SharedTime,
@@ -122,11 +127,26 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
+    /// Returns the maximum number of concurrent tests. The default is high, so that tests that
+    /// mostly sleep can run in parallel. Each run waits until the machine has capacity for it.
+    fn max_threads(&self) -> usize {
+        self.arguments.test_threads.unwrap_or_else(|| Shares::of_machine().count())
+    }
+
+    /// Returns the maximum number of concurrent runs of one test with the given `load`.
+    fn max_parallel_runs(&self, load: Load) -> usize {
+        // Under nextest, the processes of other tests share the machine without reserving it. That
+        // load would disturb runs on the real clock.
+        if load != Load::Core && std::env::var_os(NEXTEST_VAR).is_some() {
+            return 1;
+        }
+        let shares = Shares::of_machine().count();
+        (shares / load.share(shares)).min(self.max_threads())
+    }
+
     /// Runs `trials`, and prints each outcome. Starts no further test if printing fails.
     fn run_in_parallel(&self, trials: &[&Trial<'_>], printer: &mut Printer<'_>) -> io::Result<()> {
-        // Use many threads by default, so that tests that mostly sleep can run in parallel. Each
-        // test waits until the machine has capacity for it.
-        let threads = self.arguments.test_threads.unwrap_or_else(|| Shares::of_machine().count());
+        let threads = self.max_threads();
         let next_index = &AtomicUsize::new(0);
         thread::scope(|scope| {
             let (sender, receiver) = mpsc::channel();
@@ -158,23 +178,47 @@ impl Session<'_> {
 
     /// Runs a test as many times as the settings specify, and stops at the first failure.
     fn run_test(&self, listed: ListedTest<'_>) -> io::Result<Outcome> {
-        let ListedTest { suite, test } = listed;
-        let is_verbose = self.arguments.nocapture || self.arguments.show_output;
-        let settings = Settings { clock: suite.clock(self.settings.clock), ..self.settings };
+        let settings = Settings { clock: listed.suite.clock(self.settings.clock), ..self.settings };
         let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
+        if self.is_verbose() {
+            report::print_seeds(&listed.test.id, first_seed, settings);
+        }
+        let Self { program, setup, .. } = self;
+        let cancel = &CancelToken::new()?;
+        let runner = TestRunner { program, listed, setup, live_log: false, cancel };
+        let run = |number| {
+            let run = RunId { number, seed: first_seed.wrapping_add(number) };
+            let settings = settings_for_run(settings, number);
+            Ok((run, settings, self.run_when_machine_has_room(runner, run.seed, settings)?))
+        };
+        let threads = self.max_parallel_runs(Load::of(settings.clock, listed.suite.effort));
+        parallel_runs::in_order(settings.count, threads, run, |runs| {
+            let outcome = self.judge_runs(listed, runs);
+            cancel.cancel();
+            outcome
+        })
+    }
+
+    fn is_verbose(&self) -> bool {
+        self.arguments.nocapture || self.arguments.show_output
+    }
+
+    /// Returns the outcome of a test from the results of its `runs`. Stops at the first failure.
+    fn judge_runs(
+        &self,
+        listed: ListedTest<'_>,
+        runs: impl Iterator<Item = io::Result<(RunId, Settings, RunResult)>>,
+    ) -> io::Result<Outcome> {
+        let ListedTest { suite, test } = listed;
+        let is_verbose = self.is_verbose();
         let id = &test.id;
         let name = listed.name();
-        if is_verbose {
-            report::print_seeds(id, first_seed, settings);
-        }
         let mut last_figures = None;
         let mut seconds = Vec::new();
         let mut has_warned = false;
         let mut has_undetermined_run = false;
-        for number in 0..settings.count {
-            let seed = first_seed.wrapping_add(number);
-            let settings = settings_for_run(settings, number);
-            let result = self.run_when_machine_has_room(listed, seed, settings)?;
+        for run in runs {
+            let (RunId { number, seed }, settings, result) = run?;
             report::print_log_and_comparison(&result, &name, settings, is_verbose);
             let to_failed = |reason: &str| {
                 let run = RunId { number, seed };
@@ -217,7 +261,7 @@ impl Session<'_> {
             return Ok(Outcome::Failed(report));
         }
         if let Some(figures) = last_figures.filter(|_| is_verbose) {
-            let suffix = if settings.count == 1 { "" } else { ", last run" };
+            let suffix = if self.settings.count == 1 { "" } else { ", last run" };
             eprintln!("{id}: passed{suffix}: {figures}");
         }
         Ok(Outcome::Passed)
@@ -229,15 +273,16 @@ impl Session<'_> {
     /// `grader run`, such a run is repeated alone, so that the load does not hide a real failure.
     fn run_when_machine_has_room(
         &self,
-        listed: ListedTest<'_>,
+        runner: TestRunner<'_>,
         seed: u64,
         settings: Settings,
     ) -> io::Result<RunResult> {
         let Settings { clock, policy, vlevel, isolation, .. } = settings;
+        let listed = runner.listed;
         let run = || {
             let request = Request::new(&listed.test.id, seed, runner::secret::nonce()?);
             let request = Request { clock, policy, vlevel, ..request };
-            judge::run(request, listed, self.setup, isolation, false)
+            judge::run(runner, request, isolation)
         };
         let machine = Shares::of_machine();
         let load = Load::of(clock, listed.suite.effort);

@@ -85,6 +85,7 @@ pub(super) fn print_seeds(id: &str, first_seed: u64, settings: Settings) {
 }
 
 /// Identifies one of the runs of a test.
+#[derive(Clone, Copy)]
 pub(super) struct RunId {
     /// The position of this run among the runs of the test, starting at 0.
     pub(super) number: u64,

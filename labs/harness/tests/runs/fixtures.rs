@@ -156,9 +156,9 @@ const SUITES: &[Suite] = &[
                 eprintln!("grandchild {}", child.map_err(check_failure)?.id());
                 Ok(())
             }),
-            tiny_test("leaves-traces", crate::reuse::read_and_modify_state),
-            tiny_test("counts-faults", crate::reuse::counts_faults),
-            tiny_test("fills-stacks", crate::reuse::fills_stacks),
+            tiny_test("leaves-traces", crate::worker::read_and_modify_state),
+            tiny_test("shows-its-process", crate::worker::show_process),
+            tiny_test("changes-its-process", crate::worker::change_process),
             tiny_test("draws", |ctx| Err(Failure::check(collect_random_values(ctx)))),
         ],
         ..raft_suite::DEFAULT

@@ -16,8 +16,8 @@ mod fixtures;
 mod nodes;
 mod passing;
 mod processes;
-mod reuse;
 mod verdicts;
+mod worker;
 
 use std::process::ExitCode;
 
@@ -25,6 +25,9 @@ use libtest_mimic::{Arguments, Trial};
 
 /// Environment variable that makes this binary act as the harness instead of the test driver.
 const AS_HARNESS: &str = "HARNESS_UNDER_TEST";
+
+#[global_allocator]
+static ALLOCATOR: harness::Allocator = harness::Allocator;
 
 fn main() -> ExitCode {
     let is_set = |name| std::env::var_os(name).is_some();
@@ -43,7 +46,7 @@ fn main() -> ExitCode {
     trials.extend(commands::trials());
     trials.extend(passing::trials());
     trials.extend(determinism::trials());
-    trials.extend(reuse::trials());
+    trials.extend(worker::trials());
     let mut arguments = Arguments::from_args();
     arguments.test_threads = arguments.test_threads.or(Some(runner::shares::PER_CORE));
     libtest_mimic::run(&arguments, trials).exit_code()

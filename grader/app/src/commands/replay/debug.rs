@@ -230,6 +230,7 @@ pub(super) fn is_python(servers: &ServerSpec) -> bool {
 fn debuggable_program(program: &Program, rebuilt: &Harness, folder: &Path) -> Program {
     let mut program = Program { sandbox: Some(Sandbox::off()), ..program.clone() };
     program.fork_servers = runner::fork_server::ForkServers::default();
+    program.workers = None;
     program.env.push((MARKER.into(), folder.into()));
     program.path.clone_from(&rebuilt.program.path);
     program.linked_judge.clone_from(&rebuilt.program.linked_judge);
