@@ -26,6 +26,16 @@ fn harness_build_uses_the_same_cargo_features_as_the_workspace() {
 }
 
 #[test]
+fn macros_and_programs_use_the_same_cargo_features_of_a_dependency() {
+    let crates = crates_with_features("--edges normal,build");
+    let mut seen = BTreeSet::new();
+    for line in &crates {
+        let name_and_version: Vec<&str> = line.split(' ').take(2).collect();
+        assert!(seen.insert(name_and_version), "compiled twice: {line}");
+    }
+}
+
+#[test]
 fn enabling_labs_does_not_rebuild_dependencies() {
     let judge = "--edges normal,build --package harness --package submission-deps";
     let (minimal, all) = (
