@@ -119,6 +119,18 @@ fn repacking_the_unpacked_archive_gives_the_same_files() {
 }
 
 #[test]
+fn embedded_release_profile_lets_optimized_toml_optimize_every_crate() {
+    let files = embedded_files();
+    let (_, text) = files.iter().find(|(path, _)| path == "Cargo.toml").expect("a manifest");
+    let manifest: toml::Table = toml::from_slice(text).expect("a manifest");
+    let packages = manifest["profile"]["release"]["package"].as_table().expect("a table");
+    assert_eq!(packages["harness"]["opt-level"].as_integer(), Some(2));
+    for (name, settings) in packages {
+        assert_ne!(settings.get("opt-level"), Some(&toml::Value::Integer(0)), "{name}");
+    }
+}
+
+#[test]
 fn unpack_rewrites_only_the_damaged_file() {
     let folder = unpack_to_temp_dir();
     let damaged = folder.path().join("labs/harness/Cargo.toml");
