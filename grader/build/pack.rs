@@ -209,8 +209,8 @@ fn retain_crates(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
 /// Replaces the release profile with a copy of the dev profile. Keeps the release settings of each
 /// package that the dev profile does not list.
 ///
-/// Release settings with `opt-level = 0` are dropped. That level is the dev profile's default, and
-/// `optimized.toml` must be able to raise it for all crates.
+/// Drops the release settings that lower a package's `opt-level` for `cargo install`. They would
+/// override the level in `optimized.toml`.
 ///
 /// An installed command builds the unpacked toolkit with `--release` while a student waits for the
 /// first verdict. Optimizing every crate would make that wait longer.
@@ -221,7 +221,9 @@ fn use_dev_settings_for_release(workspace: &mut Table) {
         let packages_in =
             |profile: &str| profiles.get(profile)?.get("package")?.as_table().cloned();
         let mut packages = packages_in("release").unwrap_or_default();
-        packages.retain(|_, settings| settings.get("opt-level") != Some(&Value::Integer(0)));
+        packages.retain(|_, settings| {
+            !matches!(settings.get("opt-level"), Some(Value::Integer(0 | 1)))
+        });
         packages.extend(packages_in("dev").unwrap_or_default());
         release.insert("package".to_owned(), packages.into());
         profiles.insert("release".to_owned(), release.into());
