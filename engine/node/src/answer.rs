@@ -7,7 +7,7 @@ use protocol::node::{Answer, ByteBuf, CallError};
 ///
 /// # Errors
 /// Returns the converted error if `answer` is an error.
-pub fn to_protocol(answer: labrpc::Answer) -> Answer {
+pub(crate) fn to_protocol(answer: labrpc::Answer) -> Answer {
     answer.map(ByteBuf::from).map_err(|error| match error {
         RpcError::Failed => CallError::Failed,
         RpcError::NoMethod(message) => CallError::NoMethod(message),
@@ -19,7 +19,7 @@ pub fn to_protocol(answer: labrpc::Answer) -> Answer {
 ///
 /// # Errors
 /// Returns the converted error if `answer` is an error.
-pub fn from_protocol(answer: Answer) -> labrpc::Answer {
+pub(crate) fn from_protocol(answer: Answer) -> labrpc::Answer {
     answer.map(ByteBuf::into_vec).map_err(|error| match error {
         CallError::Failed => RpcError::Failed,
         CallError::NoMethod(message) => RpcError::NoMethod(message),

@@ -11,13 +11,15 @@
 //! | [`private`] | hides a process's pipes from the submission's code |
 //! | [`template`] | the template process, which forks a node for each incarnation |
 //! | [`spawner`] | the judge's handle to the template process |
+//! | [`proxy`] | the judge's proxy for one node, which sends events and handles outputs |
+//! | [`pipe`] | reads and writes the pipes between the judge and a node |
 //! | [`output_reader`] | reads a node's reports and printed output in order |
 //! | `incarnation` | runs one incarnation of a server, in [`run_incarnation`] |
-//! | [`answer`] | converts RPC results between `labrpc` and the node protocol |
+//! | `answer` | converts RPC results between `labrpc` and the node protocol |
 //! | `prints` | copies printed lines into the trace |
 //! | `mailbox` | queues events from the judge and outputs for the judge |
 //! | `link` | connects the node's simulation to the judge |
-//! | `verdict` | converts runtime failures to protocol messages |
+//! | `verdict` | converts failures to protocol messages and back |
 //! | `debugger` | waits for gdb to attach |
 //! | [`log`] | writes `tracing` events to the log |
 
@@ -27,7 +29,7 @@
     reason = "it makes the world and speaks for it: its own locks are no points of choice"
 )]
 
-pub mod answer;
+mod answer;
 pub mod debugger;
 mod incarnation;
 mod link;
@@ -35,9 +37,11 @@ pub mod log;
 mod mailbox;
 pub mod offer;
 pub mod output_reader;
+pub mod pipe;
 pub mod prints;
 pub mod private;
 pub mod program;
+pub mod proxy;
 pub mod spawner;
 pub mod template;
 mod verdict;

@@ -1,6 +1,5 @@
 //! Connects a node's simulation to the judge, which assigns the node its time slices.
 
-use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use labapi::host::{is_ours, without_our_places};
@@ -13,11 +12,12 @@ use protocol::node::frame::{Channel, FrameError};
 use protocol::node::{Event, Output, Report, Turn};
 
 use crate::mailbox::Mailbox;
+use crate::pipe::Pipe;
 use crate::template::exit_node;
 use crate::verdict;
 
 /// A node's message channel to and from the judge.
-pub type Pipes = Channel<File, File>;
+pub type Pipes = Channel<Pipe, Pipe>;
 
 /// A node's connection to the judge, which controls the node's simulated time. Clones share the
 /// same pipes.
@@ -78,8 +78,11 @@ impl JudgeLink {
         let mut events = self.mailbox.take_outputs();
         // Put the diagnostics first, because any other output may end the run. `steps` are the
         // recorded thread steps, and `clue` is a mistake that may explain a later failure.
-        let diagnostics = steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue));
-        events.splice(..0, diagnostics.chain(stall::take_reports().into_iter().map(Output::Stall)));
+        let stalls = stall::take_reports();
+        if !steps.is_empty() || clue.is_some() || !stalls.is_empty() {
+            let diagnostics = steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue));
+            events.splice(..0, diagnostics.chain(stalls.into_iter().map(Output::Stall)));
+        }
         self.lock_connection().send_report(Report { now, wakes, waited, ticket: 0, events })
     }
 

@@ -2,7 +2,6 @@
 //! judge.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::File;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
@@ -15,6 +14,7 @@ use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::answer;
+use crate::pipe::Pipe;
 use crate::template::exit_node;
 use crate::verdict;
 
@@ -43,7 +43,7 @@ enum Delivery {
     },
     /// Each output is sent to the judge immediately.
     Immediate {
-        sender: Mutex<Sender<File>>,
+        sender: Mutex<Sender<Pipe>>,
         /// Condition variable that wakes the thread that is waiting for an event from the judge.
         event_arrived: Condvar,
     },
@@ -110,7 +110,7 @@ impl Mailbox {
     }
 
     /// Creates a mailbox for the real clock, which sends each output immediately.
-    pub(crate) fn immediate(sender: Sender<File>) -> Self {
+    pub(crate) fn immediate(sender: Sender<Pipe>) -> Self {
         Self::new(Delivery::Immediate { sender: Mutex::new(sender), event_arrived: Condvar::new() })
     }
 

@@ -11,13 +11,14 @@ use std::time::{Duration, Instant};
 use labrt::guest::Watch;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
+use crate::pipe::Pipe;
 use crate::spawner::StuckNodeWatcher;
 
 /// Reads a node's reports. Text that the node printed before a report is forwarded to the log
 /// first, so that the lines of all nodes appear in the order in which the nodes ran.
 #[derive(Debug)]
-pub struct OutputReader {
-    reports: File,
+pub(crate) struct OutputReader {
+    reports: Pipe,
     /// Number of bytes that the node has printed since its last report.
     bytes_since_report: usize,
     /// The pipe with the node's printed output. `None` after the node has closed the pipe.
@@ -48,7 +49,7 @@ pub struct Printed {
 }
 
 impl OutputReader {
-    pub(crate) fn new(reports: File, printed: Printed, watcher: Option<StuckNodeWatcher>) -> Self {
+    pub(crate) fn new(reports: Pipe, printed: Printed, watcher: Option<StuckNodeWatcher>) -> Self {
         Self { reports, bytes_since_report: 0, printed: Some(printed), watcher }
     }
 }
@@ -58,8 +59,8 @@ impl Read for OutputReader {
         // The time of the next check for a stuck node. `None` until the first check is scheduled.
         let mut next_check = None;
         while let Some(printed) = &self.printed {
-            let pipes = [&self.reports, &printed.pipe];
-            let mut pipes = pipes.map(|pipe| PollFd::new(pipe, PollFlags::IN));
+            let pipes = [self.reports.as_fd(), printed.as_fd()];
+            let mut pipes = pipes.map(|pipe| PollFd::from_borrowed_fd(pipe, PollFlags::IN));
             let timeout =
                 next_check.map_or(STUCK_CHECK_DELAY, |deadline: Instant| deadline - Instant::now());
             let timeout = Timespec::try_from(timeout).map_err(io::Error::other)?;

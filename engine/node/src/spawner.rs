@@ -13,25 +13,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use confine::Seal;
 use labrt::host;
-use protocol::node::frame::{Channel, FrameError};
-use protocol::node::{Report, Turn};
+use protocol::node::frame::Channel;
 use protocol::{Clock, NodeProgram, ROLE_MARKER};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::pipe::{PipeFlags, pipe_with};
 
 use crate::output_reader::{OutputReader, Printed};
+use crate::pipe::Pipe;
 use crate::program::{PROGRAM, SEAL, SIMULATED, STARTER};
 use crate::template::order;
 
 /// The judge's message channel to and from one node.
-pub type Pipes = Channel<OutputReader, File>;
-
-/// Sends `turn` to a node, and waits for the node's report. This function is not generic, so the
-/// encoding and decoding are compiled in this crate, which every profile optimizes.
-pub fn exchange(pipes: &mut Pipes, turn: &Turn) -> Result<Report, FrameError> {
-    pipes.send(turn)?;
-    pipes.receive()
-}
+pub(crate) type Pipes = Channel<OutputReader, Pipe>;
 
 /// Starts and stops node processes by sending commands to a template process. Each node hosts one
 /// incarnation of a server.
@@ -97,7 +90,7 @@ impl Spawner {
     }
 
     /// Starts a node that communicates with the judge through the framed node protocol.
-    pub fn begin(&self) -> io::Result<StartedNode> {
+    pub(crate) fn begin(&self) -> io::Result<StartedNode> {
         let (life, from, to, printed) = self.begin_with_pipes()?;
         let is_stuck = Arc::new(AtomicBool::new(false));
         let watcher = StuckNodeWatcher {
@@ -108,7 +101,8 @@ impl Spawner {
         // A node on the real clock needs no watcher, because it detects stuck threads itself and
         // may be silent for any length of time.
         let watcher = self.checks_for_stuck_nodes.then_some(watcher);
-        let pipes = Channel::new(OutputReader::new(from, printed.clone(), watcher), to);
+        let pipes =
+            Channel::new(OutputReader::new(from.into(), printed.clone(), watcher), to.into());
         Ok(StartedNode { life, pipes, printed, is_stuck })
     }
 
@@ -169,16 +163,16 @@ fn lock(control: &Mutex<ControlSocket>) -> MutexGuard<'_, ControlSocket> {
 }
 
 /// A newly started node that communicates through the framed node protocol.
-pub struct StartedNode {
+pub(crate) struct StartedNode {
     /// The ID of the node process.
-    pub life: NodeId,
+    pub(crate) life: NodeId,
     /// The message channel to and from the node.
-    pub pipes: Pipes,
+    pub(crate) pipes: Pipes,
     /// The pipe with the node's standard output and standard error.
-    pub printed: Printed,
+    pub(crate) printed: Printed,
     /// Whether the node was found to be stuck. A stuck node is asked to report where it is stuck,
     /// and can send no other message afterwards.
-    pub is_stuck: Arc<AtomicBool>,
+    pub(crate) is_stuck: Arc<AtomicBool>,
 }
 
 /// Asks the template process whether a node is stuck. The check is used if the node sends nothing

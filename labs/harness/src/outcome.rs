@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use labrt::world::End;
-use protocol::node::Output;
+use node::proxy::PendingFailure;
 use protocol::{Failure, FailureKind};
 
 use crate::work::{WorkError, WorkResult};
@@ -31,10 +31,6 @@ pub(crate) fn is_lack_of_progress(kind: FailureKind) -> bool {
     matches!(kind, FailureKind::TimeLimit | FailureKind::Deadlock)
 }
 
-/// A payload for `world::end`. It is used if a run has certainly failed, but the details of the
-/// failure have not arrived yet. The closure waits for the details and returns the failure.
-pub(crate) struct PendingFailure(pub(crate) Box<dyn FnOnce() -> Failure + Send>);
-
 /// Extracts the failure from the payload of `world::end`. That function ends a run if one of the
 /// test's checks fails, or if a node (a server's process) has a problem.
 fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
@@ -47,14 +43,4 @@ fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
                 "code that is not part of the test ended the run by calling `labrt::world::end`";
             Failure::new(FailureKind::Check, message)
         })
-}
-
-/// Returns the failure that a node (a server's process) reports in `output`, or `None` if `output`
-/// is not a verdict. A failure that a node reports about itself is accepted without verification.
-pub(crate) fn failure_from_node(output: Output) -> Option<Failure> {
-    let Output::Verdict { kind, message, location, details, hint, key } = output else {
-        return None;
-    };
-    let kind = kind.map_or(FailureKind::Crash, FailureKind::from);
-    Some(Failure { message, location, details, hint, key, ..Failure::new(kind, "") })
 }

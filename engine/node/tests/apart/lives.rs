@@ -69,7 +69,7 @@ pub(crate) fn run_template(isolation: Isolation) -> ExitCode {
 /// Runs one incarnation. For each command from the test, it either transmits on a channel or
 /// observes the channel, and replies with the result.
 fn run_incarnation(from: File, to: File) {
-    let mut pipes = Pipes::new(from, to);
+    let mut pipes = Pipes::new(from.into(), to.into());
     let _ = pipes.send(&std::process::id());
     while let Ok((name, should_transmit, other_pid)) = pipes.receive::<(String, bool, u32)>() {
         let channel = CHANNELS.iter().find(|channel| channel.name == name).unwrap();
@@ -123,7 +123,7 @@ impl TemplateProcess {
         let message = [order::START, 0, 0, 0, 0];
         let control = self.control.as_ref().unwrap();
         sendmsg(control, &[IoSlice::new(&message)], &mut ancillary, SendFlags::NOSIGNAL).unwrap();
-        let mut pipes = Pipes::new(File::from(our_from), File::from(our_to));
+        let mut pipes = Pipes::new(File::from(our_from).into(), File::from(our_to).into());
         let pid = pipes.receive().unwrap();
         Incarnation { pipes, pid, _log_reader: log_reader }
     }

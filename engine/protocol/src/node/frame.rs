@@ -90,7 +90,7 @@ pub struct Sender<W> {
 
 impl<W: Write> Sender<W> {
     fn new(writer: W) -> Self {
-        Self { writer, buffer: Vec::with_capacity(4096) }
+        Self { writer, buffer: vec![0; 4096] }
     }
 
     /// Sends a message. The frame is sent with a single write if the pipe accepts all of it.
@@ -99,18 +99,34 @@ impl<W: Write> Sender<W> {
     /// Fails if the pipe is closed or fails, or if the message cannot be encoded or exceeds the
     /// maximum frame size.
     pub fn send(&mut self, message: &impl Serialize) -> Result<(), FrameError> {
-        self.buffer.clear();
-        self.buffer.extend([0; PREFIX_BYTES]);
-        postcard::to_extend(message, &mut self.buffer).map_err(|_| FrameError::Malformed)?;
-        let length = self.buffer.len() - PREFIX_BYTES;
-        if length > MAX_FRAME_BYTES {
-            return Err(FrameError::TooLong(length));
-        }
+        let length = match self.encode(message) {
+            Some(length) => length,
+            None => self.grow_and_encode(message)?,
+        };
         self.buffer[..PREFIX_BYTES].copy_from_slice(&(length as u32).to_le_bytes());
-        self.writer.write_all(&self.buffer).map_err(|error| match error.kind() {
+        let frame = &self.buffer[..PREFIX_BYTES + length];
+        self.writer.write_all(frame).map_err(|error| match error.kind() {
             io::ErrorKind::BrokenPipe => FrameError::Closed,
             _ => FrameError::Pipe(error),
         })
+    }
+
+    /// Encodes `message` into the buffer, and returns the length of the encoding. Returns `None` if
+    /// the buffer is too small or the message cannot be encoded.
+    fn encode(&mut self, message: &impl Serialize) -> Option<usize> {
+        Some(postcard::to_slice(message, &mut self.buffer[PREFIX_BYTES..]).ok()?.len())
+    }
+
+    /// Like `encode`, but first makes the buffer large enough for `message`. The buffer never
+    /// becomes larger than the largest allowed frame.
+    #[cold]
+    fn grow_and_encode(&mut self, message: &impl Serialize) -> Result<usize, FrameError> {
+        let length = postcard::serialized_size(message).map_err(|_| FrameError::Malformed)?;
+        if length > MAX_FRAME_BYTES {
+            return Err(FrameError::TooLong(length));
+        }
+        self.buffer = vec![0; PREFIX_BYTES + (2 * length).min(MAX_FRAME_BYTES)];
+        self.encode(message).ok_or(FrameError::Malformed)
     }
 }
 
@@ -205,6 +221,16 @@ mod tests {
         let mut receiver = channel(&[0xff; 100]);
         assert!(matches!(receiver.receive::<Report>(), Err(FrameError::TooLong(_))));
         assert!(receiver.receiver.buffer.len() <= 4096);
+    }
+
+    #[test]
+    fn sender_accepts_the_largest_frame_and_rejects_a_larger_frame() {
+        // The encoding of these bytes starts with their length, which takes four bytes.
+        let message = |frame_bytes: usize| crate::node::ByteBuf::from(vec![0; frame_bytes - 4]);
+        let mut sender = Sender::new(io::sink());
+        sender.send(&message(MAX_FRAME_BYTES)).unwrap();
+        let result = sender.send(&message(MAX_FRAME_BYTES + 1));
+        assert!(matches!(result, Err(FrameError::TooLong(bytes)) if bytes == MAX_FRAME_BYTES + 1));
     }
 
     #[test]

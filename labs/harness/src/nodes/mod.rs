@@ -1,33 +1,25 @@
 //! Runs each server of a submission in a separate process.
 //!
 //! The current process is then the *judge*, and runs no code of the submission. The suites get a
-//! proxy submission whose objects are [nodes](::node).
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | `node` | sends events to one node and handles its outputs |
-//! | `affinity` | pins the judge and its nodes to one CPU core |
+//! proxy submission whose objects are [nodes](node).
 
 pub(crate) mod affinity;
-mod node;
 
-use std::hash::{DefaultHasher, Hasher};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
-use ::node::spawner::Spawner;
 use confine::Seal;
 use labapi::Submission;
 use labapi::host::Launch;
 use labkit::bookkeeping::Lock;
 use labrt::waits::Thread;
 use labrt::world::Busy;
+use node::proxy::{Node, SharedState};
+use node::spawner::Spawner;
 use protocol::node::{Object, Start, VERSION};
 use protocol::{Cause, Clock, NodeProgram, Policy};
-
-use self::node::{Node, SharedState};
 
 /// All node processes of one run.
 pub(crate) struct Nodes {
@@ -63,17 +55,8 @@ impl Nodes {
         secret: &str,
     ) -> io::Result<Arc<Self>> {
         let spawner = Spawner::start(program, role, settings.clock)?;
-        let mut hasher = DefaultHasher::new();
-        hasher.write(secret.as_bytes());
-        let (busy, cause) = Default::default();
-        let common = Arc::new(SharedState {
-            spawner,
-            secret_hasher: hasher,
-            busy_threads: busy,
-            loss_cause: cause,
-        });
         Ok(Arc::new(Self {
-            common,
+            common: Arc::new(SharedState::new(spawner, secret)),
             settings,
             started_count: AtomicU64::new(0),
             handles: Lock::default(),
@@ -124,20 +107,20 @@ impl Nodes {
 
     /// Returns the busy-waiting threads that the nodes have reported, at most one per thread name.
     pub(crate) fn busy_threads(&self) -> Vec<Busy> {
-        self.common.busy_threads.lock().clone()
+        self.common.busy_threads()
     }
 
     /// Returns the cause of the failure, if the run was ended because a node could not start or its
     /// exit status could not be read.
     pub(crate) fn loss_cause(&self) -> Option<Cause> {
-        self.common.loss_cause.get().copied()
+        self.common.loss_cause()
     }
 
     /// Terminates all nodes and waits until they have exited.
     pub(crate) fn stop(&self) {
-        self.common.spawner.stop();
+        self.common.stop_nodes();
         for node in self.running_nodes() {
-            node.printed.forward_to_log();
+            node.forward_printed_text();
         }
     }
 

@@ -189,7 +189,7 @@ pub(crate) fn run_harness_or_node(misbehavior: &str) -> ExitCode {
     let control = std::io::stdin().as_fd().try_clone_to_owned().unwrap();
     let seal = || Seal::default().enforce();
     node::template::serve(UnixStream::from(control), seal, |from, to| {
-        run_incarnation(misbehavior, Pipes::new(from, to));
+        run_incarnation(misbehavior, Pipes::new(from.into(), to.into()));
     })
 }
 

@@ -3,13 +3,10 @@
 //! On the simulated clock, the judge lets the node run for a limited time (a `Turn`) and waits for
 //! its report. On the real clock, both sides can send at any time.
 
-use std::fs::File;
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use ::node::output_reader::OutputReader;
-use ::node::spawner::Pipes;
 use labapi::host::Launch;
 use labrt::host;
 use labrt::machine;
@@ -23,8 +20,15 @@ use protocol::node::{Event, Output, Report, Turn};
 use rand::RngExt;
 
 use super::outputs::protocol_violation;
-use super::{Node, as_nanos_u64};
-use crate::outcome::{self, PendingFailure};
+use super::{Node, as_nanos_u64, lock};
+use crate::output_reader::OutputReader;
+use crate::pipe::Pipe;
+use crate::spawner::Pipes;
+use crate::verdict;
+
+/// A payload for `world::end`. It is used if a run has certainly failed, but the details of the
+/// failure have not arrived yet. The closure waits for the details and returns the failure.
+pub struct PendingFailure(pub Box<dyn FnOnce() -> Failure + Send>);
 
 /// Reads reports until the node sends its verdict, and returns the verdict as a failure.
 fn wait_for_verdict(name: &str, mut receiver: Receiver<OutputReader>) -> Failure {
@@ -33,7 +37,7 @@ fn wait_for_verdict(name: &str, mut receiver: Receiver<OutputReader>) -> Failure
             Ok(report) => report,
             Err(error) => return protocol_violation(name, &error.to_string()),
         };
-        if let Some(failure) = report.events.into_iter().find_map(outcome::failure_from_node) {
+        if let Some(failure) = report.events.into_iter().find_map(verdict::failure_from_output) {
             return failure;
         }
     }
@@ -45,7 +49,7 @@ pub(super) enum Connection {
     /// the node runs.
     Lockstep(Mutex<LockstepChannel>),
     /// A connection on the real clock, where the judge can send events at any time.
-    Streaming(Mutex<Sender<File>>),
+    Streaming(Mutex<Sender<Pipe>>),
 }
 
 /// The state of a connection on which the judge sends a `Turn` and then waits for the node's
@@ -58,7 +62,7 @@ pub(super) struct LockstepChannel {
     /// Number of `Turn` messages that have been sent to the node.
     turn_count: u64,
     /// Whether the node process was found to be stuck. See
-    /// [`StartedNode`](::node::spawner::StartedNode).
+    /// [`StartedNode`](crate::spawner::StartedNode).
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -79,7 +83,8 @@ impl LockstepChannel {
         secret.write_u64(self.turn_count);
         self.turn_count += 1;
         let ticket = secret.finish() as u32;
-        let report = ::node::spawner::exchange(&mut self.pipes, &Turn { ticket, ..turn })?;
+        self.pipes.send(&Turn { ticket, ..turn })?;
+        let report: Report = self.pipes.receive()?;
         // Reject a report that the node wrote before it received the `Turn`. If a node could report
         // in advance, it could count the waiting messages, and so learn how long other nodes had
         // worked.
@@ -90,8 +95,8 @@ impl LockstepChannel {
 impl Node {
     /// Sends all queued events to the node. Used on the real clock. Events that are queued later
     /// are sent by a later call.
-    pub(super) fn flush_events(&self, sender: &Mutex<Sender<File>>) {
-        let mut locked_sender = sender.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn flush_events(&self, sender: &Mutex<Sender<Pipe>>) {
+        let mut locked_sender = lock(sender);
         let events = std::mem::take(&mut self.inbox().events);
         if !events.is_empty() {
             // Ignore a send error, because the thread that reads the node's reports will detect the
@@ -137,7 +142,9 @@ impl Node {
                 }
                 inbox.wake_time = None;
                 let mut events = std::mem::take(&mut inbox.events);
-                events.splice(..0, inbox.deferred.drain(..));
+                if !inbox.deferred.is_empty() {
+                    events.splice(..0, inbox.deferred.drain(..));
+                }
                 events
             };
             let now = as_nanos_u64(machine::elapsed());
@@ -203,12 +210,12 @@ impl Node {
 
     fn exchange(&self, turn: Turn) -> Result<Report, FrameError> {
         let Connection::Lockstep(turns) = &self.connection else { return Err(FrameError::Closed) };
-        turns.lock().unwrap_or_else(PoisonError::into_inner).exchange(turn)
+        lock(turns).exchange(turn)
     }
 
     /// Returns the state of the node's threads, or an empty list if the node cannot report it. Call
     /// this only while the simulation is paused or after it has ended.
-    pub(in super::super) fn threads(&self) -> Vec<Thread> {
+    pub fn threads(&self) -> Vec<Thread> {
         let Connection::Lockstep(turns) = &self.connection else { return Vec::new() };
         let Ok(mut turns) = turns.try_lock() else { return Vec::new() };
         let report = turns.exchange(Turn { events: vec![Event::Look], ..Turn::default() });

@@ -3,8 +3,6 @@
 use std::io::ErrorKind;
 use std::sync::Arc;
 
-use ::node::template::order;
-use ::node::{answer, prints};
 use labapi::Process;
 use labapi::host::Launch;
 use labrpc::ClientEnd;
@@ -19,8 +17,9 @@ use protocol::probe::ThreadStep;
 use protocol::trace::TraceEvent;
 use protocol::{Cause, Failure, FailureKind};
 
-use super::{Capabilities, Node};
-use crate::outcome;
+use super::{Capabilities, Node, lock};
+use crate::template::order;
+use crate::{answer, prints, verdict};
 
 /// Maximum number of busy-waiting threads that a run reports.
 const MAX_BUSY_THREADS: usize = 20;
@@ -88,15 +87,15 @@ impl Node {
             Output::Stall(report) => labrt::stall::add_report(report),
             Output::Note(note) => world::note(note),
             Output::Busy { thread, at } => {
-                let mut busy = self.common.busy_threads.lock();
+                let mut busy = lock(&self.common.busy_threads);
                 if busy.len() < MAX_BUSY_THREADS
                     && !busy.iter().any(|reported| reported.thread == thread)
                 {
                     busy.push(Busy { thread, at });
                 }
             }
-            verdict @ Output::Verdict { .. } => {
-                world::end(outcome::failure_from_node(verdict).expect("the output is a verdict"));
+            output @ Output::Verdict { .. } => {
+                world::end(verdict::failure_from_output(output).expect("the output is a verdict"));
             }
             // Nothing to do here. `Ends` only announces the verdict that follows, and
             // `Node::threads` reads the `Threads` output itself.

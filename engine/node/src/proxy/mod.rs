@@ -1,19 +1,18 @@
 //! Implements the judge's proxy for one node process. The proxy queues events for the node and
 //! tracks the calls that wait for a response.
+//!
+//! Only the judge runs this code. It is in this crate because every message of an isolated run goes
+//! through it, and every Cargo profile optimizes this crate.
 
 mod connection;
 mod outputs;
 
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use ::node::answer;
-use ::node::output_reader::Printed;
-use ::node::spawner::{NodeId, Spawner, StartedNode};
 use labapi::Process;
 use labapi::host::Launch;
-use labkit::bookkeeping::Lock;
 use labrpc::{RpcError, Service};
 use labrt::host::{self, Notify};
 use labrt::sync::Slot;
@@ -24,17 +23,44 @@ use protocol::node::{Answer, CONSTRUCTOR_CALL, CallError, Event, NodeCall, Start
 use protocol::{Cause, Clock, Failure, FailureKind};
 
 use self::connection::{Connection, LockstepChannel};
+use crate::answer;
+use crate::output_reader::Printed;
+use crate::spawner::{NodeId, Spawner, StartedNode};
+
+pub use self::connection::PendingFailure;
 
 /// State shared by the nodes of one run.
-pub(super) struct SharedState {
-    pub(super) spawner: Spawner,
+pub struct SharedState {
+    spawner: Spawner,
     /// A hasher that was initialized with the run's secret, which no node may learn.
-    pub(super) secret_hasher: DefaultHasher,
-    /// The busy-waiting threads that the nodes have reported, at most one per thread name.
-    pub(super) busy_threads: Lock<Vec<Busy>>,
-    /// The cause of the failure, if the run was ended because a node could not start or its exit
-    /// status could not be read.
-    pub(super) loss_cause: OnceLock<Cause>,
+    secret_hasher: DefaultHasher,
+    busy_threads: Mutex<Vec<Busy>>,
+    loss_cause: OnceLock<Cause>,
+}
+
+impl SharedState {
+    /// Creates the state of a run whose nodes `spawner` starts. The nodes must not learn `secret`.
+    pub fn new(spawner: Spawner, secret: &str) -> Self {
+        let mut secret_hasher = DefaultHasher::new();
+        secret_hasher.write(secret.as_bytes());
+        Self { spawner, secret_hasher, busy_threads: Mutex::default(), loss_cause: OnceLock::new() }
+    }
+
+    /// Returns the busy-waiting threads that the nodes have reported, at most one per thread name.
+    pub fn busy_threads(&self) -> Vec<Busy> {
+        lock(&self.busy_threads).clone()
+    }
+
+    /// Returns the cause of the failure, if the run was ended because a node could not start or its
+    /// exit status could not be read.
+    pub fn loss_cause(&self) -> Option<Cause> {
+        self.loss_cause.get().copied()
+    }
+
+    /// Kills all nodes, and waits until they have exited.
+    pub fn stop_nodes(&self) {
+        self.spawner.stop();
+    }
 }
 
 /// The methods and features that a node reports when it is ready.
@@ -46,7 +72,7 @@ struct Capabilities {
 }
 
 /// The judge's proxy for one node process, which can host an object of any contract.
-pub(super) struct Node {
+pub struct Node {
     common: Arc<SharedState>,
     name: Arc<str>,
     life: NodeId,
@@ -58,7 +84,7 @@ pub(super) struct Node {
     capabilities: OnceLock<Capabilities>,
     inbox: Mutex<Inbox>,
     connection: Connection,
-    pub(super) printed: Printed,
+    printed: Printed,
 }
 
 /// The events that are queued for a node, and the calls and requests that wait for its response.
@@ -87,7 +113,7 @@ struct PendingCall {
 impl Node {
     /// Starts a node process and the thread that communicates with it. Ends the run if the process
     /// cannot be started.
-    pub(super) fn spawn(common: &Arc<SharedState>, start: Start, launch: Launch) -> Arc<Self> {
+    pub fn spawn(common: &Arc<SharedState>, start: Start, launch: Launch) -> Arc<Self> {
         let name = Arc::clone(&launch.name);
         let started = host::run_frozen(|| common.spawner.begin());
         let StartedNode { life, pipes, printed, is_stuck } = started.unwrap_or_else(|error| {
@@ -133,7 +159,7 @@ impl Node {
 
     /// Waits until the node has created its object. Ends the run if the submission does not
     /// implement the contract.
-    pub(super) fn await_ready(&self) {
+    pub fn await_ready(&self) {
         if !self.has_object.wait() {
             let message = "the submission does not implement the API that this suite tests. Check \
                            that `submission()` registers your implementation";
@@ -141,8 +167,14 @@ impl Node {
         }
     }
 
-    pub(super) fn is_running(&self) -> bool {
+    /// Returns `false` after the test has ended the node.
+    pub fn is_running(&self) -> bool {
         !self.inbox().is_stopped
+    }
+
+    /// Copies to the log the text that the node has printed since its last report.
+    pub fn forward_printed_text(&self) {
+        self.printed.forward_to_log();
     }
 
     /// Forwards a peer's RPC request to the node and waits for the response.
@@ -190,7 +222,7 @@ impl Node {
     }
 
     fn inbox(&self) -> MutexGuard<'_, Inbox> {
-        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.inbox)
     }
 }
 
@@ -246,6 +278,10 @@ impl Process for Node {
         self.common.spawner.end(self.life);
         self.notify.notify_one();
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn as_nanos_u64(time: Duration) -> u64 {
