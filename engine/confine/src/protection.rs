@@ -15,7 +15,7 @@ pub enum Kind {
     /// A program cannot leave its process group, inspect other processes, or use kernel features
     /// that it does not need. It can start or signal other processes only if its rules allow that.
     SystemCalls,
-    /// A process that [runs on the simulated clock](crate::Seal::enforce_on_guest) cannot read the
+    /// A process that [runs on the simulated clock](crate::Seal::for_guests) cannot read the
     /// machine's time.
     Clocks,
     /// Each job runs under a separate user ID. This protection applies only if the current user is

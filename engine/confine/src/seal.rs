@@ -45,18 +45,14 @@ impl Seal {
         linux::seal(self, &Rules { read: vec![executable], ..Rules::default() }, false)
     }
 
-    /// Permanently isolates a process that runs on the simulated clock. Afterwards, the process can
-    /// only compute and use its open file descriptors. It cannot open files, start threads, sleep,
-    /// or ask the kernel for the time. If `calls` is false, this method only does the same as
-    /// `enforce`.
+    /// Prepares the seal for processes that run on the simulated clock. Call this method before
+    /// forking such processes, so that they do not repeat the work.
     ///
     /// # Errors
-    /// Fails if the kernel rejects a restriction.
-    pub fn enforce_on_guest(self) -> Result<(), Error> {
-        if self.calls {
-            return linux::seal_compute_only();
-        }
-        self.enforce()
+    /// Fails if no seccomp filter can be built for this architecture.
+    pub fn for_guests(self) -> Result<GuestSeal, Error> {
+        let filter = self.calls.then(linux::ComputeOnlyFilter::build).transpose()?;
+        Ok(GuestSeal { seal: self, filter })
     }
 
     /// Permanently isolates a process that is about to execute `program`. The process may still
@@ -78,5 +74,28 @@ impl Seal {
     /// Fails if the kernel rejects a restriction.
     pub fn enforce_before_server(self, folders: &[PathBuf]) -> Result<(), Error> {
         linux::seal(self, &Rules::for_server(folders), true)
+    }
+}
+
+/// A [`Seal`] for processes that run on the simulated clock.
+#[derive(Debug)]
+pub struct GuestSeal {
+    seal: Seal,
+    /// `None` if the seal does not restrict system calls.
+    filter: Option<linux::ComputeOnlyFilter>,
+}
+
+impl GuestSeal {
+    /// Permanently isolates this process. Afterwards, the process can only compute and use its open
+    /// file descriptors. It cannot open files, start threads, sleep, or ask the kernel for the
+    /// time. If [`Seal::calls`] is false, this method only does the same as [`Seal::enforce`].
+    ///
+    /// # Errors
+    /// Fails if the kernel rejects a restriction.
+    pub fn enforce(&self) -> Result<(), Error> {
+        match &self.filter {
+            Some(filter) => filter.enforce(),
+            None => self.seal.enforce(),
+        }
     }
 }

@@ -4,9 +4,6 @@ use labrpc::RpcError;
 use protocol::node::{Answer, ByteBuf, CallError};
 
 /// Converts an RPC result of `labrpc` to an RPC result of the node protocol.
-///
-/// # Errors
-/// Returns the converted error if `answer` is an error.
 pub(crate) fn to_protocol(answer: labrpc::Answer) -> Answer {
     answer.map(ByteBuf::from).map_err(|error| match error {
         RpcError::Failed => CallError::Failed,
@@ -16,9 +13,6 @@ pub(crate) fn to_protocol(answer: labrpc::Answer) -> Answer {
 }
 
 /// Converts an RPC result of the node protocol to an RPC result of `labrpc`.
-///
-/// # Errors
-/// Returns the converted error if `answer` is an error.
 pub(crate) fn from_protocol(answer: Answer) -> labrpc::Answer {
     answer.map(ByteBuf::into_vec).map_err(|error| match error {
         CallError::Failed => RpcError::Failed,

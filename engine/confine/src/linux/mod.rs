@@ -34,6 +34,7 @@ use crate::protection::NotInForce;
 use crate::{Error, Rules, Seal, entry};
 use deny_rules::{child_process_deny_rules, fork_deny_rules};
 use filter_options::FilterOptions;
+pub(crate) use seccomp::ComputeOnlyFilter;
 
 /// The part of `/proc` that a program may read by default, which is its whole `/proc/self` folder.
 const PROC_PATHS_DEFAULT: &[&str] = &["/proc/self"];
@@ -122,12 +123,6 @@ pub(crate) fn seal(mechanisms: Seal, rules: &Rules, may_stat_paths: bool) -> Res
         seccomp::enforce(&FilterOptions { may_stat_paths, ..FilterOptions::isolated(getpid()) })?;
     }
     Ok(())
-}
-
-/// Permanently restricts this process to its own memory and its open file descriptors.
-pub(crate) fn seal_compute_only() -> Result<(), Error> {
-    forbid_new_privileges()?;
-    seccomp::enforce(&FilterOptions::compute_only(getpid()))
 }
 
 fn forbid_new_privileges() -> Result<(), Error> {

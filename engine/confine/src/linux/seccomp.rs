@@ -6,7 +6,10 @@
 //!
 //! The second filter checks the arguments. It also kills a process that makes a system call of
 //! another architecture.
+//!
+//! A compute-only process gets both filters joined into one, because each installation is slow.
 
+use rustix::process::{Pid, getpid};
 use seccompiler::{
     BpfProgram, SeccompAction, SeccompFilter, TargetArch, apply_filter, apply_filter_all_threads,
     sock_filter,
@@ -20,13 +23,57 @@ use crate::Error;
 /// Installs the seccomp filters on this thread. Every thread and program that it starts or executes
 /// inherits the filters.
 pub(super) fn enforce(options: &FilterOptions) -> Result<(), Error> {
-    // Filter all threads of a compute-only process, because untrusted code may have started threads
-    // before this function runs.
-    let apply = if options.is_compute_only { apply_filter_all_threads } else { apply_filter };
     for filter in build_filters(options).map_err(|error| Error::Seccomp(error.into()))? {
-        apply(&filter).map_err(|error| Error::Seccomp(error.into()))?;
+        apply_filter(&filter).map_err(|error| Error::Seccomp(error.into()))?;
     }
     Ok(())
+}
+
+/// The filter for compute-only processes. A process builds the filter once, and each of its forks
+/// installs the filter.
+#[derive(Debug)]
+pub(crate) struct ComputeOnlyFilter(BpfProgram);
+
+impl ComputeOnlyFilter {
+    /// The placeholder for the ID of the process that installs the filter. No process has this ID,
+    /// and no rule uses this number for another purpose.
+    const PLACEHOLDER_PID: Pid = Pid::from_raw(0x7abc_def1).expect("the number is positive");
+
+    pub(crate) fn build() -> Result<Self, Error> {
+        let [by_number, mut program] =
+            build_filters(&FilterOptions::compute_only(Self::PLACEHOLDER_PID))
+                .map_err(|error| Error::Seccomp(error.into()))?;
+        // If the rules for the arguments allow a call, jump to the filter for the numbers.
+        let allow = bpf_instruction(libc::BPF_RET | libc::BPF_K, 0, libc::SECCOMP_RET_ALLOW);
+        for (remaining, instruction) in (0..).zip(program.iter_mut().rev()) {
+            if *instruction == allow {
+                *instruction = bpf_instruction(libc::BPF_JMP | libc::BPF_JA, 0, remaining);
+            }
+        }
+        program.extend(by_number);
+        Ok(Self(program))
+    }
+
+    /// Permanently restricts this process to its own memory and its open file descriptors.
+    pub(crate) fn enforce(&self) -> Result<(), Error> {
+        super::forbid_new_privileges()?;
+        // Filter all threads, because untrusted code may have started threads before this function
+        // runs.
+        apply_filter_all_threads(&self.for_process(getpid()))
+            .map_err(|error| Error::Seccomp(error.into()))
+    }
+
+    fn for_process(&self, pid: Pid) -> BpfProgram {
+        let [placeholder, pid] =
+            [Self::PLACEHOLDER_PID, pid].map(|id| id.as_raw_pid().cast_unsigned());
+        let mut program = self.0.clone();
+        for instruction in &mut program {
+            if instruction.k == placeholder {
+                instruction.k = pid;
+            }
+        }
+        program
+    }
 }
 
 /// Installs an additional seccomp filter that denies the system calls in `denied_calls`.
@@ -42,16 +89,10 @@ fn argument_filter(conditions: DenyRules) -> Result<BpfProgram, seccompiler::Bac
 }
 
 fn build_filters(options: &FilterOptions) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
-    let mut filters = [
+    Ok([
         number_filter(&syscalls::actions_by_number(options)),
         argument_filter(deny_rules(options))?,
-    ];
-    if options.is_compute_only {
-        // Install the filter for system call numbers last, because it denies the call that installs
-        // filters.
-        filters.reverse();
-    }
-    Ok(filters)
+    ])
 }
 
 /// Builds the filter that chooses an action from the system call number.

@@ -58,10 +58,11 @@ pub(crate) fn run_template(isolation: Isolation) -> ExitCode {
         labrt::guest::forgo_clocks().unwrap();
     }
     let seal = Seal { files: true, calls: true };
+    let guest_seal = seal.for_guests().unwrap();
     let seal = || match isolation {
         Isolation::None => Ok(()),
         Isolation::Real => seal.enforce(),
-        Isolation::Simulated => seal.enforce_on_guest(),
+        Isolation::Simulated => guest_seal.enforce(),
     };
     node::template::serve(UnixStream::from(control), seal, run_incarnation)
 }

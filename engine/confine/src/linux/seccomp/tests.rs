@@ -1,7 +1,5 @@
 //! Tests the seccomp filters by evaluating them with a small BPF interpreter.
 
-use rustix::process::Pid;
-
 use super::*;
 use crate::linux::deny_rules::fork_deny_rules;
 
@@ -156,6 +154,32 @@ fn compute_only_filter_denies_clocks_files_and_new_threads() {
     for call in [libc::SYS_read, libc::SYS_write, libc::SYS_mmap, libc::SYS_exit_group] {
         assert_eq!(evaluate(&compute_only, call, &[]), ALLOW, "{call}");
     }
+}
+
+#[test]
+fn joined_compute_only_filter_decides_like_the_two_separate_filters() {
+    let pid = Pid::from_raw(OWN_PID.cast_signed()).unwrap();
+    let separate = build_filters(&FilterOptions::compute_only(pid)).unwrap();
+    let joined = ComputeOnlyFilter::build().unwrap().for_process(pid);
+    let placeholder = ComputeOnlyFilter::PLACEHOLDER_PID.as_raw_pid().cast_unsigned();
+    let values = [0, 1, 4, 34, OWN_PID, OWN_PID + 1, placeholder].map(u64::from);
+    for architecture in [own_architecture(), 0] {
+        for call in (0..2 * syscalls::MAX_KNOWN_SYSCALL).chain([0x4000_0000]) {
+            for (first, rest) in values.into_iter().flat_map(|a| values.map(|b| (a, b))) {
+                let data = seccomp_data(call.into(), architecture, &[first, rest, rest, rest]);
+                let results = separate.iter().map(|filter| run_filter(filter, &data));
+                let strictest = results.min_by_key(|result| (result & 0xffff_0000).cast_signed());
+                assert_eq!(Some(run_filter(&joined, &data)), strictest, "{call}({first}, {rest})");
+            }
+        }
+    }
+}
+
+#[test]
+fn compute_only_filter_changes_only_one_instruction_for_each_process() {
+    let filter = ComputeOnlyFilter::build().unwrap();
+    let for_process = filter.for_process(Pid::from_raw(OWN_PID.cast_signed()).unwrap());
+    assert_eq!(filter.0.iter().zip(&for_process).filter(|(old, new)| old != new).count(), 1);
 }
 
 #[test]
