@@ -4,10 +4,7 @@ use labrpc::RpcError;
 use protocol::node::{Answer, ByteBuf, CallError};
 
 /// Converts an RPC result of `labrpc` to an RPC result of the node protocol.
-///
-/// # Errors
-/// Returns the converted error if `answer` is an error.
-pub fn to_protocol(answer: labrpc::Answer) -> Answer {
+pub(crate) fn to_protocol(answer: labrpc::Answer) -> Answer {
     answer.map(ByteBuf::from).map_err(|error| match error {
         RpcError::Failed => CallError::Failed,
         RpcError::NoMethod(message) => CallError::NoMethod(message),
@@ -16,10 +13,7 @@ pub fn to_protocol(answer: labrpc::Answer) -> Answer {
 }
 
 /// Converts an RPC result of the node protocol to an RPC result of `labrpc`.
-///
-/// # Errors
-/// Returns the converted error if `answer` is an error.
-pub fn from_protocol(answer: Answer) -> labrpc::Answer {
+pub(crate) fn from_protocol(answer: Answer) -> labrpc::Answer {
     answer.map(ByteBuf::into_vec).map_err(|error| match error {
         CallError::Failed => RpcError::Failed,
         CallError::NoMethod(message) => RpcError::NoMethod(message),
