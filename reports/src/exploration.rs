@@ -161,7 +161,7 @@ pub struct FailedRun {
     pub history: Vec<String>,
     /// Simulated time in seconds until the run failed. `None` if the run wrote no result record.
     pub virtual_s: Option<f64>,
-    /// The run's trace hash as 16 hexadecimal digits. `None` if the run produced no hash.
+    /// The run's trace hash in hexadecimal digits. `None` if the run produced no hash.
     pub trace_hash: Option<String>,
     /// The shell command that repeats the run.
     pub replay: String,

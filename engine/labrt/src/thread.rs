@@ -152,25 +152,44 @@ impl Builder {
         self,
         body: impl FnOnce() -> T + Send + 'static,
     ) -> JoinHandle<T> {
-        let location = Location::caller();
         let result = Slot::new();
         let result_slot = result.clone();
         let is_in_world = context::is_lab_thread();
         let job = Box::new(move || {
-            // Catch a panic and store it as the thread's result only outside a run. Inside a run, a
-            // panic must end the whole run.
-            let body = AssertUnwindSafe(body);
-            result_slot.set(if is_in_world { Ok((body.0)()) } else { panic::catch_unwind(body) });
+            result_slot.set(run_body(is_in_world, body));
         });
-        let task = match context::runtime() {
+        JoinHandle { result, task: self.spawn_job(job, Location::caller()) }
+    }
+
+    /// Like [`spawn`](Self::spawn), but faster, because the thread cannot be joined.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn spawn_detached(self, body: impl FnOnce() + Send + 'static) {
+        let is_in_world = context::is_lab_thread();
+        self.spawn_job(Box::new(move || drop(run_body(is_in_world, body))), Location::caller());
+    }
+
+    /// Starts a thread that runs `job`. Returns `None` on the real clock.
+    fn spawn_job(
+        self,
+        job: Box<dyn FnOnce() + Send>,
+        location: &'static Location<'static>,
+    ) -> Option<TaskRef> {
+        match context::runtime() {
             Runtime::Sim(sim) => Some(sim.spawn(self.0, location, job)),
             Runtime::Real => {
                 pool::spawn(context::current_real_world(), self.0, job);
                 None
             }
-        };
-        JoinHandle { result, task }
+        }
     }
+}
+
+/// Runs the `body` of a thread. A panic is caught and becomes the thread's result only outside a
+/// run. Inside a run, a panic must end the whole run.
+#[inline]
+fn run_body<T>(is_in_world: bool, body: impl FnOnce() -> T) -> Result<T> {
+    if is_in_world { Ok(body()) } else { panic::catch_unwind(AssertUnwindSafe(body)) }
 }
 
 /// Returns the display name of the current thread, such as `server 2/ticker`. This is not a

@@ -13,6 +13,7 @@ mod determinism;
 mod fatal;
 mod groups;
 mod guests;
+mod plain_steps;
 mod races;
 mod stalls;
 mod std_inside;

@@ -2,15 +2,19 @@
 //! it reproduced the same run.
 //!
 //! The mark is part of the replay command, so it is available on machines that do not have the
-//! report. In `3fa91c:2/50`, `3fa9` is part of the trace hash, `1c` is a hash of the failure, and 2
-//! of 50 runs failed in that way. Each part is optional. For example, killed runs and runs on the
+//! report. In `83fa91c:2/50`, `83fa9` is part of the trace hash, `1c` is a hash of the failure, and
+//! 2 of 50 runs failed in that way. Each part is optional. For example, killed runs and runs on the
 //! real clock have no trace hash.
+//!
+//! The length of the first part tells the [version](crate::trace::hash) of the trace hash. Parts of
+//! different lengths are not compared.
 
 use std::fmt;
 use std::hash::Hasher;
 use std::str::FromStr;
 
 use crate::failure_key::Fnv;
+use crate::trace::hash::LABRT_DIGITS;
 use crate::{Clock, Failure, FailureKind};
 
 /// Number of runs to suggest on the simulated clock if the failure rate is unknown.
@@ -29,7 +33,7 @@ const MIN_RUNS_FOR_ALWAYS_FAILS: u64 = 5;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Mark {
-    trace: Option<u16>,
+    trace: Option<TraceDigits>,
     failure: Option<u8>,
     /// The failure hash that releases before 2.0 computed from the message. Their replay commands
     /// contain that hash, and a hash cannot be converted. This field is never printed.
@@ -38,12 +42,43 @@ pub struct Mark {
     rate: Option<(u64, u64)>,
 }
 
+/// The last hexadecimal digits of a trace hash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct TraceDigits {
+    value: u32,
+    count: usize,
+}
+
+impl TraceDigits {
+    /// Number of digits that are taken from a trace hash of today's `labrt`.
+    const LABRT_COUNT: usize = 5;
+    /// Number of digits that are taken from any other trace hash.
+    const OTHER_COUNT: usize = 4;
+
+    fn from_hash(hash: &str) -> Option<Self> {
+        let count = if hash.len() == LABRT_DIGITS { Self::LABRT_COUNT } else { Self::OTHER_COUNT };
+        let hash = u64::from_str_radix(hash, 16).ok()?;
+        Some(Self { value: (hash % (1 << (4 * count))) as u32, count })
+    }
+
+    /// Parses a string of hexadecimal digits. Returns `None` if it has the wrong length.
+    fn parse(digits: &str) -> Option<Self> {
+        let (value, count) = (u32::from_str_radix(digits, 16).ok()?, digits.len());
+        matches!(count, Self::LABRT_COUNT | Self::OTHER_COUNT).then_some(Self { value, count })
+    }
+}
+
+impl fmt::Display for TraceDigits {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:01$x}", self.value, self.count)
+    }
+}
+
 impl Mark {
     /// Creates the mark of a run from its trace hash and its failure. Both are optional.
     pub fn of(trace_hash: Option<&str>, failure: Option<&Failure>) -> Self {
-        let trace = trace_hash.and_then(|hash| u64::from_str_radix(hash, 16).ok());
         Self {
-            trace: trace.map(|hash| hash as u16),
+            trace: trace_hash.and_then(TraceDigits::from_hash),
             failure: failure.map(failure_hash),
             legacy_failure: failure.map(legacy_failure_hash),
             rate: None,
@@ -81,10 +116,11 @@ impl Mark {
         self.trace.is_none() && self.failure.is_none()
     }
 
-    /// Returns whether both marks have the same trace hash, or `None` if either mark lacks a trace
-    /// hash.
+    /// Returns whether both marks have the same trace hash. Returns `None` if either mark lacks a
+    /// trace hash, or if the hashes have different versions.
     pub fn is_same_run(self, other: Self) -> Option<bool> {
-        Some(self.trace? == other.trace?)
+        let (own, other) = (self.trace?, other.trace?);
+        (own.count == other.count).then_some(own.value == other.value)
     }
 
     /// Compares the mark of the original run (`self`) with the mark of its `replay`, and returns an
@@ -99,6 +135,8 @@ impl Mark {
                 "This replay differs from the original run (the trace hashes are different).",
             ),
             (None, Some(_), _) => None,
+            // Both runs passed, and their trace hashes have different versions.
+            (None, None, None) if self.trace.is_some() && replay.trace.is_some() => None,
             (_, None, _) => Some(self.explain_pass(is_same_run, clock)),
             // The failure hash also changes when a check moves to another line, so do not conclude
             // that the failure is a different one.
@@ -225,7 +263,7 @@ fn letters(text: &str) -> Vec<u8> {
 
 impl fmt::Display for Mark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.trace.map_or(Ok(()), |trace| write!(f, "{trace:04x}"))?;
+        self.trace.map_or(Ok(()), |trace| write!(f, "{trace}"))?;
         self.failure.map_or(Ok(()), |failure| write!(f, "{failure:02x}"))?;
         self.rate.map_or(Ok(()), |(failed, runs)| write!(f, ":{failed}/{runs}"))
     }
@@ -237,14 +275,19 @@ impl FromStr for Mark {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let parse = || {
             let (digits, rate) = text.split_once(':').map_or((text, None), |(a, b)| (a, Some(b)));
-            let is_hex = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
-            let number = u32::from_str_radix(digits, 16).ok().filter(|_| is_hex)?;
+            if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+                return None;
+            }
             let (trace, failure) = match digits.len() {
-                2 => (None, Some(number as u8)),
-                4 => (Some(number as u16), None),
-                6 => (Some((number >> 8) as u16), Some(number as u8)),
-                _ => return None,
+                2 => (None, Some(digits)),
+                ..=TraceDigits::LABRT_COUNT => (Some(digits), None),
+                length => (Some(&digits[..length - 2]), Some(&digits[length - 2..])),
             };
+            let trace = match trace {
+                Some(digits) => Some(TraceDigits::parse(digits)?),
+                None => None,
+            };
+            let failure = failure.and_then(|digits| u8::from_str_radix(digits, 16).ok());
             let mark = Self { trace, failure, ..Self::default() };
             let Some(rate) = rate else { return Some(mark) };
             let (failed, runs) = rate.split_once('/')?;
@@ -252,8 +295,8 @@ impl FromStr for Mark {
                 .filter(|mark| mark.rate.is_some())
         };
         parse().ok_or(
-            "expected the fingerprint of a failed run, such as `3fa91c:2/50`. Copy the value from \
-             the replay command, or omit this option",
+            "expected the fingerprint of a failed run, such as `83fa91c:2/50`. Copy the value \
+             from the replay command, or omit this option",
         )
     }
 }
@@ -268,7 +311,7 @@ mod tests {
 
     #[test]
     fn failure_fingerprint_round_trips_through_text() {
-        for text in ["00a91c:2/50", "3fa900", "3fa9", "1c", "1c:1/1"] {
+        for text in ["00a91c:2/50", "000a91c:2/50", "3fa900", "3fa9", "03fa9", "1c", "1c:1/1"] {
             assert_eq!(mark(text).to_string(), text);
         }
         for invalid in ["", "3fa", "+f", "3fa91c:", "3fa91c:0/5", "3fa91c:6/5", "3fa91c:1", "éé"]
@@ -294,6 +337,25 @@ mod tests {
         let text = |message| mark("cdef2f").compare(replay(message), Clock::Sim).unwrap().text;
         assert!(text("no leader").contains("is identical to the original failed run"));
         assert!(text("two leaders").contains("has changed"));
+    }
+
+    #[test]
+    fn fingerprint_with_a_trace_hash_of_another_version_compares_only_the_failure() {
+        let hash = crate::trace::hash::format(0xcdef_0000);
+        let replay = |message| Mark::of(Some(&hash), Some(&failure(1, message)));
+        let text = |old, replay| mark(old).compare(replay, Clock::Sim).map(|result| result.text);
+        for old in ["cdef2f", "12342f"] {
+            assert_eq!(mark(old).is_same_run(replay("no leader")), None);
+            assert_eq!(
+                text(old, replay("no leader")).unwrap(),
+                "This replay fails in the same way as the original run."
+            );
+            assert!(text(old, replay("two leaders")).unwrap().contains("in a different way"));
+            assert!(text(old, Mark::of(Some(&hash), None)).unwrap().contains("may differ"));
+        }
+        assert_eq!(text("1234", Mark::of(Some(&hash), None)), None);
+        let printed = replay("no leader").to_string();
+        assert_eq!(mark(&printed).is_same_run(replay("no leader")), Some(true));
     }
 
     #[test]

@@ -198,8 +198,8 @@ pub struct Record {
     pub lacks_log: bool,
     /// Number of scheduling steps. This is 0 on the real clock.
     pub steps: u64,
-    /// Hash of all trace events, as 16 hexadecimal digits. The string is empty on the real clock,
-    /// or if the simulation was stuck and had to be interrupted.
+    /// Hash of all trace events, in [hexadecimal digits](crate::trace::hash). The string is empty
+    /// on the real clock, or if the simulation was stuck and had to be interrupted.
     pub trace_hash: String,
 }
 

@@ -137,7 +137,7 @@ impl FinishedRun<'_> {
 fn format_trace_hash(clock: Clock, hash: u64) -> String {
     match (clock, hash) {
         (Clock::Real, _) | (_, 0) => String::new(),
-        (Clock::Sim, hash) => format!("{hash:016x}"),
+        (Clock::Sim, hash) => protocol::trace::hash::format(hash),
     }
 }
 

@@ -411,6 +411,7 @@ pub struct FailureGroup {
     /// Path of the log file of the first run with this failure, if the log was stored.
     pub log: Option<String>,
     /// Hash of the events of the first run with this failure. A replay must produce the same hash.
+    /// Hashes of different lengths come from different hash functions, and cannot be compared.
     /// `None` if the run has no hash.
     pub trace_hash: Option<String>,
     /// Path of the timeline file, which is used to draw the first run with this failure. `None` if

@@ -91,6 +91,7 @@ impl SimCore {
         if blocked_ns < HARMFUL_WAIT_NS && !(is_wait_ending && is_total_harmful) {
             return;
         }
+        std::hint::cold_path();
         let thread = deadlock::thread_snapshot(task, self);
         let location = thread.at.filter(|location| source_paths::is_submission_code(location));
         let Some((wait, location)) = thread.wait.zip(location) else { return };

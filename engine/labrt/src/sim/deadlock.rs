@@ -20,14 +20,13 @@ pub(crate) const LONG_WAIT_NS: u64 = 5_000_000_000;
 
 /// Returns the threads that a thread with this `status` is waiting for. These are the holders of a
 /// lock, or the thread that is being joined.
-fn blockers(status: Status, locks: &Slab<Lock>) -> Vec<TaskRef> {
-    match status {
-        Status::Blocked(WaitFor::Lock(lock)) => {
-            locks.get(lock).holds().iter().map(|hold| hold.task).collect()
-        }
-        Status::Blocked(WaitFor::Join(task)) => vec![task],
-        _ => Vec::new(),
-    }
+fn blockers(status: Status, locks: &Slab<Lock>) -> impl Iterator<Item = TaskRef> {
+    let (holds, joined) = match status {
+        Status::Blocked(WaitFor::Lock(lock)) => (locks.get(lock).holds(), None),
+        Status::Blocked(WaitFor::Join(task)) => (&[][..], Some(task)),
+        _ => (&[][..], None),
+    };
+    holds.iter().map(|hold| hold.task).chain(joined)
 }
 
 /// Searches for a cycle of waiting threads through `start`, which has just blocked. In the returned
@@ -37,6 +36,12 @@ pub(crate) fn find_cycle(
     tasks: &Tasks,
     locks: &Slab<Lock>,
 ) -> Option<Vec<TaskRef>> {
+    let blockers_of =
+        |task| blockers(tasks.get_if_alive(task).map_or(Status::Free, |task| task.status), locks);
+    // Usually, `start` waits for threads that do not wait for any other thread.
+    if blockers_of(start).all(|blocker| blockers_of(blocker).next().is_none()) {
+        return None;
+    }
     let mut path = vec![start];
     search_path(start, &mut path, &mut Vec::new(), tasks, locks).then_some(path)
 }

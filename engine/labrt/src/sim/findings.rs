@@ -73,12 +73,14 @@ impl SimCore {
         })
     }
 
+    #[cold]
     pub(super) fn time_limit_failure(&self) -> RuntimeFailure {
         let limit = self.time_limit as f64 / 1e9;
         let message = format!("the test did not finish within {limit} seconds of simulated time");
         self.failure_with_waits(VerdictKind::TimeLimit, message)
     }
 
+    #[cold]
     pub(super) fn all_blocked_failure(&self) -> RuntimeFailure {
         let subject = match self.tasks.live_count() {
             1 => String::from("the only thread is blocked"),
@@ -93,6 +95,7 @@ impl SimCore {
     /// Checks whether the running thread, which has just blocked, is deadlocked. Returns a failure
     /// if the thread is part of a cycle of waits, or if it waits for a lock whose holder has
     /// exited.
+    #[inline(never)]
     pub(super) fn detect_deadlock(&self) -> Option<RuntimeFailure> {
         let current = self.running_task();
         let task = self.tasks.get(current.slot);
@@ -156,6 +159,7 @@ impl SimCore {
         if self.tasks.get(current.slot).held_lock_count == 0 {
             return;
         }
+        std::hint::cold_path();
         let verdict = self.locks.iter().find_map(|lock| {
             let hold = lock.holds().iter().find(|hold| hold.task == current)?;
             Some(abandoned_lock_failure(self.tasks.get(lock.first_waiter()?.slot), hold))
@@ -173,6 +177,7 @@ impl SimCore {
         let task = self.tasks.get(slot);
         let is_long = self.now - task.wait_start >= LONG_WAIT_NS && !task.is_crashed;
         if let Some(taken_at) = taken_at.filter(|_| is_long) {
+            std::hint::cold_path();
             let message = format!(
                 "a thread held the lock that it took at {taken_at}, while another thread waited at \
                  least {} s for this lock. Release the lock before the thread sleeps or blocks",
@@ -216,6 +221,7 @@ impl SimCore {
 }
 
 /// Returns the failure for a thread that waits for a lock whose holder has exited.
+#[cold]
 fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailure {
     let message = format!(
         "{} waits for a lock that will never be released. Another thread took the lock at {}, and \
@@ -227,6 +233,7 @@ fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailur
 }
 
 #[track_caller]
+#[cold]
 fn deadlock_failure(blocked_task: &Task, message: String) -> RuntimeFailure {
     RuntimeFailure::new(VerdictKind::Deadlock, message).with_location(blocked_task.location)
 }

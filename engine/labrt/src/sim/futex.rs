@@ -39,16 +39,19 @@ impl Futexes {
     /// therefore comes from an OS thread outside the simulation. For example, such a thread may
     /// have released the lock of stdout. If `should_retry` is true, this function polls for a short
     /// wall-clock time, so that such a thread can release its lock.
+    #[cold]
     pub(super) fn take_changed(&mut self, should_retry: bool) -> Vec<Waiter> {
         self.poll_changed(should_retry, || std::thread::sleep(Duration::from_millis(2)))
+    }
+
+    /// Returns whether no thread is waiting on a futex.
+    pub(super) fn is_empty(&self) -> bool {
+        self.waits.is_empty()
     }
 
     /// Like [`take_changed`](Self::take_changed), but calls `pause` between two attempts.
     fn poll_changed(&mut self, should_retry: bool, pause: impl Fn()) -> Vec<Waiter> {
         const MAX_ATTEMPTS: u32 = 50;
-        if self.waits.is_empty() {
-            return Vec::new();
-        }
         for attempt in 0..MAX_ATTEMPTS {
             if attempt > 0 {
                 pause();

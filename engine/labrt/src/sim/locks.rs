@@ -109,6 +109,7 @@ impl Lock {
 
     /// Adds `waiter` to the lock's queue. If `is_retry` is true, the thread was woken before but
     /// lost the race for the lock, so it goes to the front.
+    #[inline(never)]
     pub(crate) fn enqueue(&mut self, waiter: Waiter, access: Access, is_retry: bool) {
         match access {
             Access::Shared => self.has_waiting_reader = true,

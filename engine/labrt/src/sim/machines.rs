@@ -60,6 +60,7 @@ fn machine_index(machines: &[Machine], task: &Task) -> Option<usize> {
     if machines.is_empty() || task.is_off_machine {
         return None;
     }
+    std::hint::cold_path();
     let server = task.server.as_deref()?;
     machines.iter().position(|machine| *machine.server == *server)
 }

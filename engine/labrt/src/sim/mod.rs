@@ -289,7 +289,7 @@ impl Sim {
     }
 
     /// Adds an event to the trace.
-    pub(crate) fn emit(&self, kind: Kind, object: u32, data: u64, text: fmt::Arguments<'_>) {
+    pub(crate) fn emit(&self, kind: &Kind, object: u32, data: u64, text: fmt::Arguments<'_>) {
         self.core.borrow_mut().record_event(kind, object, data, text);
     }
 
@@ -347,6 +347,7 @@ impl Sim {
     }
 
     /// Ends the simulation from one of its lab threads. The calling thread never continues.
+    #[cold]
     pub(crate) fn end(&self, ending: EndReason) -> ! {
         self.core.borrow_mut().ending.get_or_insert(ending);
         loop {

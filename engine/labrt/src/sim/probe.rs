@@ -25,6 +25,13 @@ pub(super) struct ProbeState {
     pending_steps: Vec<ThreadStep>,
 }
 
+impl ProbeState {
+    #[inline]
+    pub(super) fn is_active(&self) -> bool {
+        self.probe.is_some()
+    }
+}
+
 impl SimCore {
     /// Reseeds all random number generators once the clock reaches the time of a `Probe::Branch`.
     #[inline]
@@ -55,7 +62,7 @@ impl SimCore {
     /// location.
     #[inline]
     pub(super) fn watch_new_location(&mut self, location: &'static Location<'static>) {
-        if self.probe_state.probe.is_some() {
+        if self.probe_state.is_active() {
             let task = self.tasks.get(self.current_slot);
             if task.call.is_none() && !std::ptr::eq(task.location, location) {
                 self.watch_step(location, 0);

@@ -131,6 +131,7 @@ impl SimCore {
 
     /// Decides whether the running thread stalls at `location`. Returns the duration of the stall
     /// in nanoseconds.
+    #[cold]
     #[inline(never)]
     fn draw_stall(&mut self, location: &'static Location<'static>) -> Option<u64> {
         let task = self.tasks.get(self.current_slot);

@@ -158,7 +158,9 @@ pub(crate) struct Task {
     pub(crate) group: Option<Group>,
     pub(crate) caller_id: Option<u32>,
     pub(crate) job: Option<Job>,
-    pub(crate) worker: Option<Worker>,
+    /// The thread's coroutine. It is boxed, because every switch moves it out of the table and
+    /// back.
+    pub(crate) worker: Option<Box<Worker>>,
 }
 
 impl Task {
@@ -221,7 +223,7 @@ impl Tasks {
         identity: ThreadIdentity,
         location: &'static Location<'static>,
         job: Job,
-        worker: Worker,
+        worker: Box<Worker>,
     ) -> TaskRef {
         let ThreadIdentity { name, server, group, caller_id } = identity;
         if let Some(group) = &group {
@@ -268,7 +270,7 @@ impl Tasks {
 
     /// Removes the lab thread in `slot`, and returns the `Worker` that ran it. All `Waiter` handles
     /// that refer to the thread become stale.
-    pub(crate) fn remove(&mut self, slot: Slot) -> Option<Worker> {
+    pub(crate) fn remove(&mut self, slot: Slot) -> Option<Box<Worker>> {
         let task = self.get_mut(slot);
         task.status = Status::Free;
         task.wait_id = task.wait_id.wrapping_add(1);
@@ -321,7 +323,7 @@ impl Tasks {
 
     /// Removes and returns the workers of all threads. The threads cannot run afterwards.
     pub(crate) fn take_workers(&mut self) -> Vec<Worker> {
-        self.slots.iter_mut().filter_map(|task| task.worker.take()).collect()
+        self.slots.iter_mut().filter_map(|task| task.worker.take()).map(|worker| *worker).collect()
     }
 
     /// Returns the number of live threads.

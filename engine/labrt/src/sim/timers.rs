@@ -1,6 +1,6 @@
 //! Stores the timers of a simulation, which wake blocked threads at their deadlines.
 
-use std::cmp::Reverse;
+use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
 use super::task::Waiter;
@@ -12,22 +12,57 @@ use super::task::Waiter;
 /// It stays in the queue, and is skipped when it reaches the front.
 #[derive(Default)]
 pub(crate) struct Timers {
-    heap: BinaryHeap<Reverse<(u64, u64, Waiter)>>,
+    heap: BinaryHeap<Timer>,
     sequence: u64,
 }
+
+struct Timer {
+    deadline: u64,
+    sequence: u64,
+    waiter: Waiter,
+}
+
+impl Timer {
+    /// Returns the deadline and the sequence number as one integer, which the processor can compare
+    /// without a branch.
+    fn key(&self) -> u128 {
+        u128::from(self.deadline) << 64 | u128::from(self.sequence)
+    }
+}
+
+/// The timer that fires first is the greatest, so that it is at the top of the heap.
+impl Ord for Timer {
+    fn cmp(&self, other: &Self) -> Ordering {
+        other.key().cmp(&self.key())
+    }
+}
+
+impl PartialOrd for Timer {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Timer {
+    fn eq(&self, other: &Self) -> bool {
+        self.key() == other.key()
+    }
+}
+
+impl Eq for Timer {}
 
 impl Timers {
     /// Sets a timer for `waiter` at `deadline`, in simulated nanoseconds.
     pub(crate) fn set(&mut self, deadline: u64, waiter: Waiter) {
         self.sequence += 1;
-        self.heap.push(Reverse((deadline, self.sequence, waiter)));
+        self.heap.push(Timer { deadline, sequence: self.sequence, waiter });
     }
 
     /// Returns the earliest deadline in simulated nanoseconds, or `u64::MAX` if there are no
     /// timers.
     #[inline]
     pub(crate) fn next_deadline(&self) -> u64 {
-        self.heap.peek().map_or(u64::MAX, |Reverse((deadline, ..))| *deadline)
+        self.heap.peek().map_or(u64::MAX, |timer| timer.deadline)
     }
 
     /// Removes the earliest timer and returns its waiter, if its deadline is at or before `now`.
@@ -35,7 +70,7 @@ impl Timers {
         if self.next_deadline() > now {
             return None;
         }
-        self.heap.pop().map(|Reverse((.., waiter))| waiter)
+        self.heap.pop().map(|timer| timer.waiter)
     }
 
     /// Returns the number of timers, including stale timers.
@@ -45,14 +80,15 @@ impl Timers {
 
     /// Keeps only the timers for whose waiter `keep` returns `true`.
     pub(crate) fn retain(&mut self, keep: impl Fn(Waiter) -> bool) {
-        self.heap.retain(|Reverse((.., waiter))| keep(*waiter));
+        self.heap.retain(|timer| keep(timer.waiter));
     }
 
     /// Calls `new_deadline` for the waiter of each timer, and moves the timer if the result is
     /// `Some`.
     pub(crate) fn reschedule(&mut self, new_deadline: impl Fn(Waiter) -> Option<u64>) {
-        let move_timer = |Reverse((deadline, order, waiter))| {
-            Reverse((new_deadline(waiter).unwrap_or(deadline), order, waiter))
+        let move_timer = |timer: Timer| Timer {
+            deadline: new_deadline(timer.waiter).unwrap_or(timer.deadline),
+            ..timer
         };
         self.heap = self.heap.drain().map(move_timer).collect();
     }
@@ -60,8 +96,8 @@ impl Timers {
     /// Removes stale timers from the front of the queue, so that the clock never jumps to the
     /// deadline of a stale timer.
     pub(crate) fn skip_stale(&mut self, is_stale: impl Fn(Waiter) -> bool) {
-        while let Some(Reverse((.., waiter))) = self.heap.peek() {
-            if !is_stale(*waiter) {
+        while let Some(timer) = self.heap.peek() {
+            if !is_stale(timer.waiter) {
                 return;
             }
             self.heap.pop();

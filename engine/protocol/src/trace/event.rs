@@ -31,6 +31,7 @@ macro_rules! events {
             pub const ALL: &[Self] = &[$(Self::$event),*];
 
             /// Returns the event's code and name.
+            #[inline]
             pub const fn kind(self) -> Kind {
                 match self {
                     $(Self::$event => Kind { code: $code, name: $name },)*
@@ -199,6 +200,7 @@ events! {
 }
 
 impl From<TraceEvent> for Kind {
+    #[inline]
     fn from(event: TraceEvent) -> Self {
         event.kind()
     }

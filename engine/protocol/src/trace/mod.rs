@@ -7,6 +7,7 @@
 //! | module | contents |
 //! | --- | --- |
 //! | `event` | the kinds of events, and the meaning of their `object` and `data` fields |
+//! | [`hash`] | the text form of a trace hash, and its versions |
 //! | [`mod@line`] | an event as a line of a trace file |
 //! | [`fields`] | the text formats of steps, commands, messages and server names |
 //! | [`log`] | the level and the target of a line in a submission's log |
@@ -15,6 +16,7 @@
 
 mod event;
 pub mod fields;
+pub mod hash;
 pub mod line;
 pub mod log;
 pub mod stderr;

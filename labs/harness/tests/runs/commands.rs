@@ -178,7 +178,7 @@ fn cargo_test_prints_a_replay_command_after_a_failure() {
     ] {
         assert!(out.contains(line), "{line} is not in {out}");
     }
-    let mark = &out.split_once("LAB_WAS=").unwrap().1[..6];
+    let mark = &out.split_once("LAB_WAS=").unwrap().1[..7];
     let replay = |test, was_variable| {
         stdout_and_stderr(&run_harness(&["--exact", test], &[("LAB_SEED", "3"), was_variable])).1
     };
@@ -187,7 +187,7 @@ fn cargo_test_prints_a_replay_command_after_a_failure() {
         same_run_stderr.contains("note: This replay is identical to the original failed run"),
         "{same_run_stderr}"
     );
-    let other_run_stderr = replay("tiny/passes", ("LAB_WAS", "000000:1/37"));
+    let other_run_stderr = replay("tiny/passes", ("LAB_WAS", "0000000:1/37"));
     assert!(
         other_run_stderr.contains("differs from the original failed run")
             && other_run_stderr.contains("LAB_COUNT=200 "),

@@ -71,7 +71,7 @@ fn result_of_a_passed_run_includes_statistics() {
     assert!(record.virtual_s >= 0.001, "{record:?}");
     assert!(record.wall_s > 0.0 && record.cpu_s > 0.0, "{record:?}");
     assert!(record.steps > 0, "{record:?}");
-    assert_eq!(record.trace_hash.len(), 16);
+    assert_eq!(record.trace_hash.len(), 12);
 }
 
 fn failure_includes_the_current_test_step() {

@@ -43,6 +43,15 @@ pub(crate) trait Policy {
         None
     }
 
+    /// Handles a whole scheduling point, if no other thread is runnable and the running thread is
+    /// not delayed. Returns `false` and changes nothing otherwise.
+    ///
+    /// The effect must be the same as that of calling `next_delay`, `mark_ready` and `next_thread`.
+    /// A policy may always return `false`.
+    fn try_continue_alone(&mut self) -> bool {
+        false
+    }
+
     /// Called when the running thread yields.
     fn on_yield(&mut self, _slot: Slot) {}
 

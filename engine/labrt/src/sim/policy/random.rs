@@ -83,6 +83,14 @@ impl Policy for Random {
         }
     }
 
+    fn try_continue_alone(&mut self) -> bool {
+        let continues = self.ready.is_empty() && self.points_until_delay > 1;
+        if continues && self.delay_one_in != 0 {
+            self.points_until_delay -= 1;
+        }
+        continues
+    }
+
     fn reseed(&mut self, seed: u64) {
         *self =
             Self { ready: std::mem::take(&mut self.ready), ..Self::new(seed, self.delay_one_in) };

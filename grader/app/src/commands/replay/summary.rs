@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use protocol::mark::Mark;
+use protocol::trace::hash;
 use protocol::{Clock, Failure, Observation, Record};
 use runner::RunResult;
 
@@ -167,18 +168,20 @@ pub(super) fn compare_with_report(
     if !is_same_kind || !is_same_message {
         return (format!("the run now fails in a different way. {reported}"), exit::NOT_REPRODUCED);
     }
-    let hash = result.record.as_ref().map(|record| record.trace_hash.as_str());
-    let note = match (&expected.trace_hash, hash) {
-        (Some(expected), Some(hash)) if expected == hash => {
-            ", and has the same trace hash".to_owned()
-        }
-        (Some(expected), Some(_)) => {
-            format!(
+    let hashes = expected.trace_hash.as_ref().zip(result.record.as_ref());
+    let note = hashes.map_or_default(|(expected, record)| {
+        match hash::is_same_run(expected, &record.trace_hash) {
+            Some(true) => ", and has the same trace hash".to_owned(),
+            None if !record.trace_hash.is_empty() => {
+                ". The trace hashes were not compared, because another version of `grader` wrote \
+                 the report"
+                    .to_owned()
+            }
+            _ => format!(
                 ". However, the report has a different trace hash ({expected}), so the two runs \
                  are not identical. Likely reason: {change_reason}"
-            )
+            ),
         }
-        _ => String::new(),
-    };
+    });
     (format!("reproduced: the run failed in the same way as in the report{note}"), exit::PASSED)
 }
