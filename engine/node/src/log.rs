@@ -2,13 +2,14 @@
 //!
 //! The log level must not change the behavior of a submission. Evaluating or formatting a log
 //! argument can take a lock, read the clock or allocate, and some suites count the logged lines.
-//! Every event of the submission is therefore formatted into a reusable buffer. The level decides
-//! only whether the line is written.
+//! The `Debug` and `Display` code of every event of the submission therefore runs, and the line's
+//! buffer grows in the same way at every level. If nobody reads the line, its text is discarded.
 //!
 //! The toolkit's own events, several per RPC, have no such side effects. They are formatted only if
 //! they are written, and formatting them does not allocate.
 //!
-//! A listener receives every log line of the submission, regardless of the level.
+//! If the run is [logged](labrpc::describe::is_logged), a listener receives every log line of the
+//! submission, regardless of the level.
 
 use std::cell::Cell;
 use std::fmt::{self, Write};
@@ -26,8 +27,8 @@ use tracing_core::{Dispatch, Event, Interest, Level, Metadata, Subscriber};
 pub(crate) type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
 
 /// Installs the global `tracing` subscriber. It writes the events that the verbosity `vlevel`
-/// allows to standard error, and passes all events of the submission to `listener`. Only the first
-/// call installs a subscriber.
+/// allows to standard error, and passes all events of the submission to `listener` if the run is
+/// [logged](labrpc::describe::is_logged). Only the first call installs a subscriber.
 pub fn install(vlevel: u8, listener: Listener) {
     labapi::logged::begin();
     let log = LogSubscriber { vlevel, listener };
@@ -68,7 +69,10 @@ impl Subscriber for LogSubscriber {
 
     fn event(&self, event: &Event<'_>) {
         let metadata = event.metadata();
-        if is_from_toolkit(metadata) {
+        if self.vlevel == 0 {
+            // No line is written at this level, and the toolkit's events are disabled.
+            self.log_submission_event(event, false);
+        } else if is_from_toolkit(metadata) {
             log_toolkit_event(event);
         } else {
             self.log_submission_event(event, self.should_write(metadata));
@@ -137,32 +141,38 @@ fn return_buffer(buffer: &'static Buffer, mut line: String) {
 }
 
 impl LogSubscriber {
-    /// Formats an event of the submission and passes it to the listener. If `is_visible` is true,
-    /// also writes it as `virtual seconds  thread  LEVEL target: message field=value`.
+    /// Formats an event of the submission, and passes it to the listener if the run is logged. If
+    /// `is_visible` is true, also writes it as `virtual seconds  thread  LEVEL target: message
+    /// field=value`.
     fn log_submission_event(&self, event: &Event<'_>, is_visible: bool) {
-        let mut line = take_buffer(&SUBMISSION_BUFFER);
+        let is_logged = labrpc::describe::is_logged();
+        let mut line = Line::new(take_buffer(&SUBMISSION_BUFFER), is_visible || is_logged);
         // Read the clock first, because formatting a log argument can take time.
-        let time = labrt::world::elapsed();
-        append_text(&mut line, event);
+        let time = is_visible.then(labrt::world::elapsed);
+        line.append_event(event);
         labapi::logged::count();
-        (self.listener)(severity(*event.metadata().level()), &line);
-        if is_visible {
+        if is_logged {
+            (self.listener)(severity(*event.metadata().level()), &line.text);
+        }
+        if let Some(time) = time {
             let mut prefix = take_buffer(&TOOLKIT_BUFFER);
             append_prefix(&mut prefix, time, event);
-            write_line(&prefix, &line);
+            write_line(&prefix, &line.text);
             return_buffer(&TOOLKIT_BUFFER, prefix);
         }
-        return_buffer(&SUBMISSION_BUFFER, line);
+        return_buffer(&SUBMISSION_BUFFER, line.text);
     }
 }
 
 /// Formats an event of the toolkit and writes it to standard error.
+#[cold]
 fn log_toolkit_event(event: &Event<'_>) {
-    let mut line = take_buffer(&TOOLKIT_BUFFER);
-    append_prefix(&mut line, labrt::world::elapsed(), event);
-    append_text(&mut line, event);
-    write_line(&line, "");
-    return_buffer(&TOOLKIT_BUFFER, line);
+    let mut prefix = take_buffer(&TOOLKIT_BUFFER);
+    append_prefix(&mut prefix, labrt::world::elapsed(), event);
+    let mut line = Line::new(prefix, true);
+    line.append_event(event);
+    write_line(&line.text, "");
+    return_buffer(&TOOLKIT_BUFFER, line.text);
 }
 
 fn severity(level: Level) -> log::Level {
@@ -177,6 +187,7 @@ fn severity(level: Level) -> log::Level {
 
 /// Appends the prefix of a log line, which consists of the time, the thread's label and the level.
 /// This function does not allocate and is not a scheduling point.
+#[cold]
 fn append_prefix(line: &mut String, time: Duration, event: &Event<'_>) {
     const LABEL_WIDTH: usize = 20;
     let (time_s, rest_us) = (time.as_secs(), time.subsec_micros());
@@ -187,35 +198,82 @@ fn append_prefix(line: &mut String, time: Duration, event: &Event<'_>) {
     let _ = write!(line, "{:width$} {:<5} ", "", event.metadata().level().as_str());
 }
 
-/// Appends the event's text to `line`, in the form `target: message field=value`.
-fn append_text(line: &mut String, event: &Event<'_>) {
-    let _ = write!(line, "{}", Target(event.metadata().target()));
-    event.record(&mut FieldWriter(line));
+/// A log line that is being formatted.
+///
+/// The buffer grows with `max_len`, and not with the text. A line whose text is discarded therefore
+/// makes the same allocations as a line whose text is stored.
+struct Line {
+    text: String,
+    /// An upper bound on the length of the text. It does not depend on `stores_text`.
+    max_len: usize,
+    stores_text: bool,
 }
 
-struct FieldWriter<'a>(&'a mut String);
+impl Line {
+    fn new(text: String, stores_text: bool) -> Self {
+        Self { max_len: text.len(), text, stores_text }
+    }
 
-impl FieldWriter<'_> {
-    fn add(&mut self, field: &Field, value: fmt::Arguments<'_>) {
-        self.0.push(' ');
-        if field.name() != "message" {
-            self.0.extend([field.name(), "="]);
+    /// Appends the event's text, in the form `target: message field=value`.
+    fn append_event(&mut self, event: &Event<'_>) {
+        let target = event.metadata().target();
+        self.append(target.len() + ":".len(), |text| write!(text, "{}", Target(target)));
+        event.record(self);
+    }
+
+    /// Appends the text that comes before the value of the field `name`.
+    fn append_name(&mut self, name: &str) {
+        self.append(name.len() + " =".len(), |text| match name {
+            "message" => text.write_char(' '),
+            _ => write!(text, " {name}="),
+        });
+    }
+
+    fn append_number(&mut self, number: u64) {
+        const MAX_DIGITS: usize = u64::MAX.ilog10() as usize + 1;
+        self.append(MAX_DIGITS, |text| write!(text, "{number}"));
+    }
+
+    /// Reserves `max_bytes`, and calls `write` if the text is stored. `write` must not append more
+    /// than `max_bytes`, and must not run code of the submission.
+    #[inline]
+    fn append(&mut self, max_bytes: usize, write: impl FnOnce(&mut String) -> fmt::Result) {
+        self.max_len += max_bytes;
+        if self.max_len > self.text.capacity() {
+            self.grow();
         }
-        let _ = self.0.write_fmt(value);
+        if self.stores_text {
+            let _ = write(&mut self.text);
+        }
+    }
+
+    #[cold]
+    fn grow(&mut self) {
+        self.text.reserve_exact(self.max_len.next_power_of_two() - self.text.len());
     }
 }
 
-impl Visit for FieldWriter<'_> {
+impl Write for Line {
+    fn write_str(&mut self, part: &str) -> fmt::Result {
+        self.append(part.len(), |text| text.write_str(part));
+        Ok(())
+    }
+}
+
+impl Visit for Line {
     fn record_str(&mut self, field: &Field, value: &str) {
-        self.add(field, format_args!("{value}"));
+        self.append_name(field.name());
+        let _ = self.write_str(value);
     }
 
     fn record_u64(&mut self, field: &Field, value: u64) {
-        self.add(field, format_args!("{value}"));
+        self.append_name(field.name());
+        self.append_number(value);
     }
 
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
-        self.add(field, format_args!("{value:?}"));
+        self.append_name(field.name());
+        let _ = write!(self, "{value:?}");
     }
 }
 
@@ -231,5 +289,30 @@ fn write_line(prefix: &str, text: &str) {
             // Ignore the error, because a log without a reader should not end the run.
             Err(_) => return,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn discarded_log_line_grows_its_buffer_like_a_stored_line() {
+        let [mut stored, mut discarded] =
+            [true, false].map(|stores_text| Line::new(String::with_capacity(8), stores_text));
+        let mut expected = String::new();
+        for step in 0..300 {
+            let (number, word) = (u64::MAX >> (step % 64), "é".repeat(step % 50));
+            for line in [&mut stored, &mut discarded] {
+                line.append_name("term");
+                line.append_number(number);
+                line.append_name("message");
+                write!(line, "{word:?}").unwrap();
+            }
+            write!(expected, " term={number} {word:?}").unwrap();
+            assert_eq!(stored.text.capacity(), discarded.text.capacity());
+        }
+        assert!(stored.text.capacity() > BUFFER_BYTES);
+        assert_eq!((stored.text, discarded.text), (expected, String::new()));
     }
 }
