@@ -46,6 +46,7 @@ impl Flavor for Buffer {
     type PushError = Infallible;
     type FinalizeError = Infallible;
 
+    #[inline]
     fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.0.push(byte);
         Ok(())

@@ -33,8 +33,14 @@ impl Counters {
     /// grow, so the run could not pass anymore.
     pub(crate) fn end_run_if_over_limit(&self) {
         let Some((limits, calls, bytes)) = self.limits.get() else { return };
-        if let Some(mut failure) = limits.exceeded(0.0, calls + self.calls(), bytes + self.bytes())
+        let (calls, bytes) = (calls + self.calls(), bytes + self.bytes());
+        // `Limits::exceeded` searches the table of all limits, which is too slow for every call.
+        if limits.rpcs.is_none_or(|max| calls <= max) && limits.bytes.is_none_or(|max| bytes <= max)
         {
+            return;
+        }
+        std::hint::cold_path();
+        if let Some(mut failure) = limits.exceeded(0.0, calls, bytes) {
             let note = "the run was stopped at the limit, so the rest of the test was not checked";
             failure.details.insert(0, note.to_owned());
             labrt::world::end(failure);

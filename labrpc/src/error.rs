@@ -91,6 +91,7 @@ impl RpcError {
     }
 
     /// Creates the error for a value of type `T` that cannot be encoded.
+    #[cold]
     pub(crate) fn not_encodable<T: ?Sized>(
         method: &str,
         kind: MessageKind,
@@ -104,6 +105,7 @@ impl RpcError {
     }
 
     /// Creates the error for bytes that cannot be decoded as a `T`.
+    #[cold]
     pub(crate) fn not_decodable<T>(method: &str, kind: MessageKind, cause: CodecError) -> Self {
         Self::Codec(format!(
             "cannot decode the {} of the RPC `{method}` as the type `{}`: {cause}",

@@ -39,7 +39,16 @@ kinds! {
 }
 
 /// Records a network event in the trace, and logs it through `tracing`.
+#[inline(never)]
 pub(crate) fn record(event: TraceEvent, object: u32, data: u64, text: fmt::Arguments<'_>) {
     trace::emit(event, object, data, text);
+    if tracing::enabled!(target: "labrpc", tracing::Level::TRACE) {
+        log(event, object, text);
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn log(event: TraceEvent, object: u32, text: fmt::Arguments<'_>) {
     tracing::trace!(target: "labrpc", "#{object} {}: {text}", event.kind().name);
 }

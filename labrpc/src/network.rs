@@ -439,24 +439,26 @@ impl NetworkState {
         if conditions.are_perfect(&self.knobs) {
             return None;
         }
-        self.seed_rng();
-        let mut rng = self.lock_rng();
+        let mut rng = self.lock_seeded_rng();
         Some(decide(&self.knobs, conditions, rng.as_mut().expect("seeded just now")))
     }
 
-    /// Seeds the network's random number generator from the `labrt` generator, if it has no seed
-    /// yet. The lock is not held during the call into `labrt`.
-    fn seed_rng(&self) {
+    /// Locks the network's random number generator. If it has no seed yet, seeds it from the
+    /// `labrt` generator. The lock is not held during the calls into `labrt`.
+    fn lock_seeded_rng(&self) -> MutexGuard<'_, Option<Xoshiro256PlusPlus>> {
         // A diagnostic replay can branch off from the original run. After the branch, seed the
         // generator again, so that the faults do not depend on the original seed.
-        if labrt::diagnosis::has_branched() {
-            *self.lock_rng() = None;
-        }
-        let is_seeded = self.lock_rng().is_some();
-        if !is_seeded {
+        let has_branched = labrt::diagnosis::has_branched();
+        let mut rng = self.lock_rng();
+        if has_branched || rng.is_none() {
+            std::hint::cold_path();
+            *rng = None;
+            drop(rng);
             let seed = labrt::rand::rng().random();
-            self.lock_rng().get_or_insert_with(|| Xoshiro256PlusPlus::seed_from_u64(seed));
+            rng = self.lock_rng();
+            rng.get_or_insert_with(|| Xoshiro256PlusPlus::seed_from_u64(seed));
         }
+        rng
     }
 
     fn lock_rng(&self) -> MutexGuard<'_, Option<Xoshiro256PlusPlus>> {

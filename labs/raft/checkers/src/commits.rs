@@ -306,6 +306,9 @@ impl Checkers {
                 .terms([term]));
         }
         self.commits.mark_committed(commit, term);
+        if self.leaders.last_key_value().is_none_or(|(latest_term, _)| *latest_term <= term) {
+            return Ok(());
+        }
         let later_terms: Vec<Term> =
             self.leaders.range(term + 1..).map(|(later_term, _)| *later_term).collect();
         later_terms.into_iter().try_for_each(|later_term| self.check_completeness(later_term))
@@ -344,6 +347,7 @@ impl Checkers {
 
     /// Handles an applied `command` that matches no committable entry at `index`. This is a
     /// violation, unless unparsed messages may explain it.
+    #[cold]
     fn check_unmatched_apply(
         &mut self,
         server: ServerId,
@@ -380,6 +384,7 @@ impl Checkers {
     /// Builds the violation for a `server` that treats `index` as committed, although it cannot be
     /// committed. The message starts with `claim`, and then explains which condition the latest
     /// leader has not met.
+    #[cold]
     pub(crate) fn uncommitted_violation(
         &self,
         claim: String,

@@ -61,6 +61,7 @@ impl Checkers {
 
     /// Records a `departure` from Figure 2, which causes only a warning. It is attributed to the
     /// first server in `departure.servers`.
+    #[cold]
     pub(crate) fn record_departure(&mut self, departure: Violation) {
         let Violation { property, message, servers, .. } = departure;
         let Departures { latest_messages, warnings } = &mut self.departures;

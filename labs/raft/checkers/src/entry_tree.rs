@@ -159,6 +159,7 @@ impl EntryTree {
 /// Builds a Log Matching violation. `node` is the known entry at `position`. The entry of `server`
 /// at that position has a different command, or a different predecessor. `before` is the term of
 /// the predecessor in the log of `server`.
+#[cold]
 fn mismatch_violation(
     position: Position,
     node: EntryNode,

@@ -71,6 +71,7 @@ impl Checkers {
     ///
     /// The term is not compared with the author's earlier terms, because the author may have
     /// restarted since it created the request.
+    #[cold]
     pub(crate) fn check_forwarded_request(
         &mut self,
         sender: ServerId,

@@ -191,6 +191,7 @@ impl Checkers {
 
     /// Builds the violation for a `server` that treats an index as committed, although no received
     /// message shows that. The message starts with `claim`.
+    #[cold]
     pub(crate) fn unknown_commit_violation(
         &self,
         claim: String,

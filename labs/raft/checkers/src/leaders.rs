@@ -48,6 +48,7 @@ impl Checkers {
         self.record_leader(server, term)
     }
 
+    #[cold]
     fn record_new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
         self.history.add(server, EventKind::BecomesLeader { term });
         self.servers[server].transfer = None;
@@ -113,6 +114,7 @@ impl Checkers {
     /// to lead `term`.
     ///
     /// Returns `None` if `server` was a candidate in `term`, or has never been a candidate.
+    #[cold]
     fn describe_actual_term(&self, server: ServerId, term: Term) -> Option<String> {
         let candidacies = self.candidates.keys().filter(|(_, candidate)| *candidate == server);
         let actual_term = candidacies.map(|(term, _)| *term).max()?;
@@ -295,6 +297,7 @@ impl Checkers {
     /// Adds a hint to `violation` if `server` has accepted a command in `term`, although it was
     /// never a candidate in that term. The bug is then in the method that accepts commands, and not
     /// in the election.
+    #[cold]
     fn blame_missing_role_check(
         &self,
         violation: Violation,

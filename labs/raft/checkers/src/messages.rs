@@ -212,6 +212,7 @@ impl Reply {
 }
 
 /// Marks the whole `message` as opaque, which means that it may carry any votes and entries.
+#[inline(never)]
 pub fn opaque(message: Encoded<'_>) -> Unread {
     Unread::Opaque(xxh3_64(message.bytes))
 }
@@ -242,6 +243,17 @@ impl<'a> MessageSource<'a> {
             };
             return Ok((value, ExtraFields::default()));
         };
+        self.read_json(json, extract)
+    }
+
+    /// Reads the message from its `json` description. This function is not inlined, because most
+    /// messages have no description.
+    #[inline(never)]
+    fn read_json<T>(
+        self,
+        json: &'a [u8],
+        extract: ExtractFn<'a, T>,
+    ) -> Result<(T, ExtraFields), FieldError> {
         let fields = Fields::parse(json).ok_or(FieldError::NoFields)?;
         let mut reader = FieldReader { is_used: vec![false; fields.0.len()], fields, source: self };
         let value = extract(&mut reader)?;

@@ -94,6 +94,7 @@ impl Checkers {
 
     /// Disables the checks that depend on `method`, because one of its messages cannot be parsed.
     /// `part` specifies which message, such as "reply to".
+    #[cold]
     pub fn unreadable(&mut self, method: &str, part: &str, reason: impl Display) {
         self.coverage.record_unreadable(method, part, &reason.to_string());
     }

@@ -51,6 +51,7 @@ impl Checkers {
     }
 
     /// Records that `to` receives an opaque (unparsed) message with this `hash` from `from`.
+    #[inline(never)]
     pub(crate) fn record_opaque_message(&mut self, from: ServerId, to: ServerId, hash: u64) {
         let (newest, servers) = (self.newest_possible_entry(from), self.servers.len());
         // A repeated message cannot carry an entry that did not exist when the message first

@@ -1,7 +1,7 @@
 //! Rejects terms and indices that are too large for any run to reach. They are rejected on input,
 //! so that no arithmetic in the checkers overflows.
 
-use raft_trace::Property::{LogMatching, TermsNeverGoBack};
+use raft_trace::Property::{self, LogMatching, TermsNeverGoBack};
 
 use crate::traffic::{Position, Request};
 use crate::violation::{SafetyResult, Violation};
@@ -19,8 +19,7 @@ pub(crate) fn check_term(server: ServerId, term: Term) -> SafetyResult {
     if term <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} used term {term}, {UNDERFLOW_HINT}");
-    Err(Violation::new(TermsNeverGoBack, message).servers([server]).of_rule(CourseRule::Numbering))
+    Err(out_of_range(TermsNeverGoBack, server, "term", term))
 }
 
 /// Checks that an `index` from `server` is within the valid range.
@@ -28,12 +27,19 @@ pub(crate) fn check_index(server: ServerId, index: LogIndex) -> SafetyResult {
     if index <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} used log index {index}, {UNDERFLOW_HINT}");
-    Err(Violation::new(LogMatching, message).servers([server]).of_rule(CourseRule::Numbering))
+    Err(out_of_range(LogMatching, server, "log index", index))
+}
+
+#[cold]
+#[inline(never)]
+fn out_of_range(property: Property, server: ServerId, noun: &str, number: u64) -> Violation {
+    let message = format!("server {server} used {noun} {number}, {UNDERFLOW_HINT}");
+    Violation::new(property, message).servers([server]).of_rule(CourseRule::Numbering)
 }
 
 /// Checks that the term and the log position in a `request` from `server` are within the valid
 /// range.
+#[inline]
 pub(crate) fn check_request(server: ServerId, request: &Request<'_>) -> SafetyResult {
     let (request_term, position) = match request {
         Request::Vote(vote) => {

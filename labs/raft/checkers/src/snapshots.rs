@@ -38,6 +38,7 @@ impl Checkers {
     }
 
     /// Checks a snapshot that the leader `server` sends to `to`.
+    #[inline(never)]
     pub(crate) fn check_sent_snapshot(
         &mut self,
         server: ServerId,
@@ -54,6 +55,7 @@ impl Checkers {
 
     /// Records that `server` starts to handle an InstallSnapshot request. Returns the ticket, which
     /// is the ID of this handler call.
+    #[inline(never)]
     pub(crate) fn begin_install(&mut self, server: ServerId, install: Install) -> u64 {
         self.record_received_snapshot(server, install);
         let state = &mut self.servers[server];
@@ -66,6 +68,7 @@ impl Checkers {
     }
 
     /// Checks the `reply` of `server` to the InstallSnapshot request with this `ticket`.
+    #[inline(never)]
     pub(crate) fn end_install(
         &mut self,
         server: ServerId,

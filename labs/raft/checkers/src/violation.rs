@@ -30,6 +30,11 @@ pub struct Violation {
 
 impl Violation {
     /// Creates a violation of `property` with the given `message`.
+    ///
+    /// `#[cold]` makes the compiler move every branch that creates a violation, including the
+    /// formatting of its message, out of the code that runs for each RPC.
+    #[cold]
+    #[inline(never)]
     pub fn new(property: Property, message: String) -> Self {
         Self {
             property,

@@ -41,6 +41,7 @@ pub(super) fn trace_request(
     message: &[u8],
 ) {
     if is_full() {
+        std::hint::cold_path();
         let message = match (request.into(), format_fields(message)) {
             (raft_trace::Message::Other { method }, Some(fields)) => {
                 raft_trace::Message::Other { method: format!("{method} {fields}") }
@@ -56,6 +57,7 @@ pub(super) fn trace_request(
 /// contains the encoded reply.
 pub(super) fn trace_reply(server: ServerId, call: u32, reply: &Reply, message: &[u8]) {
     if is_full() {
+        std::hint::cold_path();
         let reply = match (reply.into(), format_fields(message)) {
             (raft_trace::Reply::Other, Some(fields)) => raft_trace::Reply::Text(fields),
             (decoded, _) => decoded,

@@ -99,6 +99,7 @@ impl FirstMessageTimer {
     pub(super) fn check_deadline(&mut self, now: Duration) -> Option<String> {
         let is_late = |(_, since): &(ServerId, Duration)| now > *since + self.timeout;
         let (winner, since) = self.silent_winner.take_if(|silent| is_late(silent))?;
+        std::hint::cold_path();
         (!std::mem::replace(&mut self.has_warned, true)).then(|| {
             format!(
                 "server {winner} won the election for term {} at {}, but sent no AppendEntries for \

@@ -196,6 +196,7 @@ impl HeartbeatCounter {
         };
         requests.push_back(IdleRequest { sent_at: now, undecoded_method });
         let first = requests.front().filter(|_| requests.len() > self.max_per_window)?.sent_at;
+        std::hint::cold_path();
         let expected = format!("expected at most {} requests per second", self.max_per_second);
         let read = requests.iter().filter(|request| request.undecoded_method.is_none()).count();
         if read <= self.max_per_window {

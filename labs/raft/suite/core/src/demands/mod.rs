@@ -262,6 +262,14 @@ impl DemandChecker {
             // a warning, and the run then continues.
             [deadline_result, update(&mut state, now)]
         };
+        if results.iter().any(Result::is_err) {
+            self.report_findings(results);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn report_findings(&self, results: [Result<(), Finding>; 2]) {
         for finding in results.into_iter().filter_map(Result::err) {
             let reason = match finding.property {
                 Some(new_leader::PROPERTY) => self.safety.describe_failed_elections(),
@@ -430,6 +438,7 @@ impl DemandState {
 }
 
 impl Finding {
+    #[cold]
     fn failed_check(severity: Severity, property: Option<&'static str>, message: String) -> Self {
         Self { severity, kind: FailureKind::Check, property, message }
     }

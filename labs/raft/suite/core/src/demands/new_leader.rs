@@ -140,6 +140,7 @@ impl NewLeaderTimer {
         now: Duration,
     ) -> Option<String> {
         let since = self.leaderless_since.filter(|since| now > *since + self.timeout)?;
+        std::hint::cold_path();
         if let Some(method) = self.undecoded_while_leaderless() {
             self.unobserved_reason = Some(hidden_heartbeats_hint(method));
             self.leaderless_since = None;

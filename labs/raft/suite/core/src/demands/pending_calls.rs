@@ -42,6 +42,7 @@ struct InFlightRequest {
 }
 
 impl PendingCall {
+    #[cold]
     fn blocking_rpc_message(&self, InFlightRequest { method, to, .. }: &InFlightRequest) -> String {
         let Self { server, name, .. } = self;
         format!(
@@ -94,6 +95,7 @@ impl PendingCalls {
         };
         let is_late = |call: &&mut PendingCall| now.saturating_sub(call.started_at) > limit(call);
         let call = self.0.iter_mut().find(is_late)?;
+        std::hint::cold_path();
         let limit = limit(call).as_secs_f64();
         let PendingCall { server, name, .. } = *call;
         let awaits_reply = call.request.is_some();

@@ -16,7 +16,7 @@ use protocol::hint::Explanation;
 use protocol::trace::TraceEvent;
 use raft_api::{Command, Compacted, LogIndex, Role, ServerId, Term};
 pub use raft_checkers::Property;
-use raft_checkers::{Checkers, EntrySeen, Inner, Position, SafetyResult, Violation};
+use raft_checkers::{Checkers, EntrySeen, Inner, KnownState, Position, SafetyResult, Violation};
 
 use crate::hashes::command_hash;
 
@@ -69,9 +69,22 @@ impl Safety {
     /// Records an event in the checkers by calling `f`, and ends the test if `f` returns a
     /// violation. Also reports new warnings, and adds newly elected leaders to the trace.
     pub(super) fn check_event(&self, f: impl FnOnce(&mut Checkers) -> SafetyResult) {
-        let (verdict, elected, warnings) = self.with_checkers(|checkers| {
-            (f(checkers), checkers.take_elected(), checkers.take_warnings())
+        let (verdict, news) = self.with_checkers(|checkers| {
+            let verdict = f(checkers);
+            let news =
+                checkers.has_news().then(|| (checkers.take_elected(), checkers.take_warnings()));
+            (verdict, news)
         });
+        if let Some((elected, warnings)) = news {
+            self.report_news(elected, warnings);
+        }
+        verdict.unwrap_or_else(|violation| self.fail(&violation));
+    }
+
+    /// Reports the checkers' `warnings`, and writes the newly `elected` leaders to the trace.
+    #[cold]
+    #[inline(never)]
+    fn report_news(&self, elected: Vec<(ServerId, Term)>, warnings: Vec<Warning>) {
         for warning in warnings {
             self.warn(warning);
             for lead in self.with_checkers(|checkers| checkers.leads_so_far()) {
@@ -82,16 +95,17 @@ impl Safety {
             let text = format_args!("server {server} is the leader of term {term}");
             labrt::trace::emit(TraceEvent::Leader, self.trace_id(server), term, text);
         }
-        verdict.unwrap_or_else(|violation| self.fail(&violation));
     }
 
     /// Fails the test with `violation` and the events that led to the violation.
+    #[cold]
     pub(super) fn fail(&self, violation: &Violation) -> ! {
         let mut failure = self.lock().failure(violation);
         failure.message = self.prefix_with_group(failure.message);
         self.ctx.fail(failure)
     }
 
+    #[cold]
     pub(super) fn warn(&self, warning: impl Into<Warning>) {
         let Warning { message, kind } = warning.into();
         self.ctx.warn(Warning { message: self.prefix_with_group(message), kind });
@@ -234,7 +248,13 @@ impl Safety {
                 .then(|| checkers.state_if_inspection_is_due(incarnation.server))
                 .flatten()
         });
-        let Some(known_state) = state_if_due else { return };
+        if let Some(known_state) = state_if_due {
+            self.inspect(incarnation, inspector, known_state);
+        }
+    }
+
+    #[inline(never)]
+    fn inspect(&self, incarnation: Incarnation, inspector: &Inspector, known_state: KnownState) {
         let inspection = self.inspections.begin(incarnation.server);
         if !self.lock().lives(incarnation) {
             return;
