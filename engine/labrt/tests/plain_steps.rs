@@ -1,4 +1,4 @@
-//! Tests that the scheduler's fast path for steps without a choice does not change a run.
+//! Tests that the scheduler's fast path for plain steps does not change a run.
 //!
 //! A run that writes a full trace never takes the fast path, so it serves as the model.
 

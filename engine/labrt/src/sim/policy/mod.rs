@@ -14,6 +14,14 @@ pub(crate) mod random;
 use super::task::{Slot, Waiter};
 use crate::world;
 
+/// The decision of a policy at a scheduling point.
+pub(crate) enum Choice {
+    /// Delay the running thread by this number of simulated nanoseconds.
+    Delay(u64),
+    /// Run the thread in this slot, which may be the running thread.
+    Run(Option<Slot>),
+}
+
 /// A scheduling policy. It stores the runnable threads, and chooses which of them runs next.
 pub(crate) trait Policy {
     /// Called when a new thread is created in this slot. A call to [`mark_ready`](Self::mark_ready)
@@ -43,13 +51,14 @@ pub(crate) trait Policy {
         None
     }
 
-    /// Handles a whole scheduling point, if no other thread is runnable and the running thread is
-    /// not delayed. Returns `false` and changes nothing otherwise.
-    ///
-    /// The effect must be the same as that of calling `next_delay`, `mark_ready` and `next_thread`.
-    /// A policy may always return `false`.
-    fn try_continue_alone(&mut self) -> bool {
-        false
+    /// Decides what happens at a scheduling point of the thread in `slot`. This method is part of
+    /// the trait, so that a step needs only one dynamic call.
+    fn choose(&mut self, slot: Slot) -> Choice {
+        if let Some(ns) = self.next_delay() {
+            return Choice::Delay(ns);
+        }
+        self.mark_ready(slot);
+        Choice::Run(self.next_thread())
     }
 
     /// Called when the running thread yields.

@@ -83,14 +83,6 @@ impl Policy for Random {
         }
     }
 
-    fn try_continue_alone(&mut self) -> bool {
-        let continues = self.ready.is_empty() && self.points_until_delay > 1;
-        if continues && self.delay_one_in != 0 {
-            self.points_until_delay -= 1;
-        }
-        continues
-    }
-
     fn reseed(&mut self, seed: u64) {
         *self =
             Self { ready: std::mem::take(&mut self.ready), ..Self::new(seed, self.delay_one_in) };
@@ -109,6 +101,7 @@ impl Policy for Random {
         if self.points_until_delay > 0 {
             return None;
         }
+        std::hint::cold_path();
         self.schedule_next_delay();
         Some(self.random_delay())
     }
