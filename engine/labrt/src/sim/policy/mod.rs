@@ -14,6 +14,14 @@ pub(crate) mod random;
 use super::task::{Slot, Waiter};
 use crate::world;
 
+/// The decision of a policy at a scheduling point.
+pub(crate) enum Choice {
+    /// Delay the running thread by this number of simulated nanoseconds.
+    Delay(u64),
+    /// Run the thread in this slot, which may be the running thread.
+    Run(Option<Slot>),
+}
+
 /// A scheduling policy. It stores the runnable threads, and chooses which of them runs next.
 pub(crate) trait Policy {
     /// Called when a new thread is created in this slot. A call to [`mark_ready`](Self::mark_ready)
@@ -41,6 +49,16 @@ pub(crate) trait Policy {
     /// the running thread, or `None` for no delay.
     fn next_delay(&mut self) -> Option<u64> {
         None
+    }
+
+    /// Decides what happens at a scheduling point of the thread in `slot`. This method is part of
+    /// the trait, so that a step needs only one dynamic call.
+    fn choose(&mut self, slot: Slot) -> Choice {
+        if let Some(ns) = self.next_delay() {
+            return Choice::Delay(ns);
+        }
+        self.mark_ready(slot);
+        Choice::Run(self.next_thread())
     }
 
     /// Called when the running thread yields.

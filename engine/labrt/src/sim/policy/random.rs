@@ -101,6 +101,7 @@ impl Policy for Random {
         if self.points_until_delay > 0 {
             return None;
         }
+        std::hint::cold_path();
         self.schedule_next_delay();
         Some(self.random_delay())
     }
