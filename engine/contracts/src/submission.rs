@@ -76,7 +76,7 @@ impl Submission {
              method for that lab, such as `raft` or `bank`",
             C::KIND
         );
-        Self { base: self.base.implement::<C, O>(make), ..self }
+        Self { base: self.base.noting_captures(&make).implement::<C, O>(make), ..self }
     }
 
     /// Registers `R` as the Raft implementation (suites `part1` to `part4`, `4a`, `4b`).
@@ -94,6 +94,7 @@ impl Submission {
         mut self,
         make: impl Fn(Config) -> RaftInstance + Send + Sync + 'static,
     ) -> Self {
+        self.base = self.base.noting_captures(&make);
         self.raft = Some(Arc::new(make));
         self
     }
@@ -127,6 +128,7 @@ impl Submission {
         mut self,
         build: impl Fn(State) -> Box<dyn RaftInternals> + Send + Sync + 'static,
     ) -> Self {
+        self.base = self.base.noting_captures(&build);
         self.raft_internals = Some(Arc::new(build));
         self
     }

@@ -56,13 +56,15 @@ pub struct Submission {
     /// Launcher for solutions written in another language, with a filter that selects the contracts
     /// that the launcher handles.
     bridge: Option<(KindFilter, json::Launcher)>,
+    captures_state: bool,
 }
 
 impl Submission {
     /// Creates a submission that does not implement any contract yet. Reports show its `name`.
     pub fn new(name: impl Into<String>) -> Self {
         let (factories, values) = (BTreeMap::new(), BTreeMap::new());
-        Self { name: name.into(), factories, values, launcher: None, bridge: None }
+        let name = name.into();
+        Self { name, factories, values, launcher: None, bridge: None, captures_state: false }
     }
 
     fn bridge_launcher(&self, kind: &str) -> Option<&json::Launcher> {
@@ -176,6 +178,18 @@ impl Submission {
     /// `launcher`.
     pub fn remote(launcher: Launcher) -> Self {
         Self { launcher: Some(launcher), ..Self::new("nodes") }
+    }
+
+    /// Records whether `factory`, a closure of the submission, captures a value.
+    #[must_use]
+    pub fn noting_captures<F>(self, factory: &F) -> Self {
+        Self { captures_state: self.captures_state || size_of_val(factory) > 0, ..self }
+    }
+
+    /// Returns whether a closure that creates objects captures a value. All objects of one process
+    /// share that value.
+    pub fn captures_state(&self) -> bool {
+        self.captures_state
     }
 
     /// Registers `launcher` for solutions written in another language. The launcher is used for

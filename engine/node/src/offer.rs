@@ -30,6 +30,7 @@ pub fn from_submission(submission: Make) -> Option<Offer> {
         protocol: PROTOCOL,
         submission: instance.name().into(),
         contracts: instance.kinds(),
+        captures_state: instance.captures_state(),
     })
 }
 

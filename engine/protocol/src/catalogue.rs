@@ -158,6 +158,10 @@ pub struct Offer {
     pub submission: String,
     /// Kinds of the contracts that the submission implements.
     pub contracts: Vec<String>,
+    /// Whether `submission()` registers a closure that captures a value. All servers of one process
+    /// share that value.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub captures_state: bool,
 }
 
 /// The output of `harness list`, which describes the available suites and tests.
@@ -179,6 +183,9 @@ pub struct Catalogue {
     /// `None` if the harness does not report this list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explorers: Option<Vec<String>>,
+    /// See [`Offer::captures_state`].
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub captures_state: bool,
 }
 
 /// A limit that a test uses and that a course can override by name.

@@ -14,9 +14,9 @@ use crate::Clock;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Isolation {
-    /// Isolates the first run of each test, to detect servers that share a static variable. Also
-    /// isolates runs on the real clock, which would not be faster in one process. All other runs
-    /// use one process.
+    /// Isolates the first run of each test if the servers may share state, such as a static
+    /// variable. Also isolates runs on the real clock, which would not be faster in one process.
+    /// All other runs use one process.
     #[default]
     Auto,
     /// The judge (the code that runs the test) and each server run in separate processes.
@@ -27,17 +27,18 @@ pub enum Isolation {
 
 impl Isolation {
     /// Resolves this setting to [`Full`](Self::Full) or [`None`](Self::None) for one run on
-    /// `clock`. `is_first` specifies whether the run is the first of its test.
+    /// `clock`. `checks_sharing` specifies whether the run must detect servers that share state.
     #[must_use]
-    pub fn for_run(self, is_first: bool, clock: Clock) -> Self {
+    pub fn for_run(self, checks_sharing: bool, clock: Clock) -> Self {
         match self {
-            Self::Auto if is_first || clock == Clock::Real => Self::Full,
+            Self::Auto if checks_sharing || clock == Clock::Real => Self::Full,
             Self::Auto => Self::None,
             explicit => explicit,
         }
     }
 
-    /// Returns a description of this isolation mode for reports.
+    /// Returns a description of this isolation mode for reports. A report records
+    /// [`Auto`](Self::Auto) only if the first run of each test was isolated.
     pub fn words(self) -> &'static str {
         match self {
             Self::Auto => "with all servers in one process, except for the first run of each test",

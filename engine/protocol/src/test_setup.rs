@@ -27,6 +27,9 @@ pub struct TestSetup {
     pub overrides: BTreeMap<String, TestOverrides>,
     /// The locks in the package's compiled code, or `None` if the code was not searched.
     pub locks: Option<Locks>,
+    /// Whether the servers are known to share no state, such as a static variable, if they run in
+    /// one process. [`Isolation::Auto`] then does not isolate the first run of each test.
+    pub shares_no_state: bool,
     /// The clock from the settings file.
     pub clock: Option<Clock>,
     /// The scheduling policy from the settings file.

@@ -7,7 +7,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `layout` | defines which folders belong to the cache |
-//! | `holds` | protects the entries that a running command uses |
+//! | `holds` | protects the entries that a running command uses or builds |
 //! | `eviction` | measures the cache, and removes entries |
 //! | `programs` | stores a folder of built files, and detects later damage |
 //! | `checksums` | records the checksum of a large file |
@@ -40,7 +40,7 @@ pub use programs::keep;
 pub use {
     checksums::{is_file_intact, record_checksum},
     health::{check_folder, storage_error},
-    holds::{Hold, hold, hold_until_exit, lend_to_parent, temp_folder},
+    holds::{BuildLock, Hold, hold, hold_until_exit, lend_to_parent, lock_build, temp_folder},
     layout::Cache,
     programs::{is_intact, record_files, remove_if_damaged},
     repair::{

@@ -33,8 +33,8 @@ pub type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
 pub struct Needs<'a> {
     /// Callback that selects the suites that will be run.
     pub suites: Wanted<'a>,
-    /// The process isolation of the runs. If the tests and the submission run in the same process,
-    /// a second program must be built.
+    /// The process isolation of the runs. Isolated runs and runs in one process need different
+    /// programs.
     pub isolation: Isolation,
 }
 
@@ -65,6 +65,9 @@ pub struct Harness {
     pub sandbox: Sandbox,
     /// The process isolation of the runs, or `None` if the backend offers no choice.
     pub isolation: Option<Isolation>,
+    /// Whether the servers may share state, such as a static variable, if they run in one process.
+    /// The isolation `auto` then isolates the first run of each test.
+    pub may_share_state: bool,
     /// The suites and tests for the submission.
     pub catalogue: Catalogue,
     /// A hash of the course's own labs, scenarios and limits, or `None` if the course defines none.
@@ -96,6 +99,7 @@ impl Harness {
             files,
             sandbox: sandbox.clone(),
             isolation: None,
+            may_share_state: true,
             catalogue,
             course: None,
             notes: Vec::new(),
@@ -105,13 +109,22 @@ impl Harness {
         }
     }
 
+    /// Returns the isolation of the runs, but `none` instead of `auto` if no run on the simulated
+    /// clock needs to be isolated.
+    pub fn simulated_isolation(&self) -> Option<Isolation> {
+        match self.isolation {
+            Some(Isolation::Auto) if !self.may_share_state => Some(Isolation::None),
+            isolation => isolation,
+        }
+    }
+
     /// Returns whether the submission's servers can run without access to the system clocks.
     /// Returns `false` for servers in languages other than Rust. Also returns `false` if the
     /// submission shares a process with its tests, as labs in Go do.
     pub fn can_do_without_clocks(&self) -> bool {
         let Program { command, judge, .. } = &self.program;
         command.is_none()
-            && self.isolation != Some(Isolation::None)
+            && self.simulated_isolation() != Some(Isolation::None)
             && judge.as_ref().is_none_or(|judge| judge.confines_itself)
     }
 
@@ -138,6 +151,15 @@ impl Harness {
         if let Some(command) = &mut self.program.command {
             command.check_determinism = true;
         }
+        self
+    }
+
+    /// Adds the program of `linked` for runs in one process. `linked` must have been built from the
+    /// same submission.
+    #[must_use]
+    pub fn with_single_process_program(mut self, linked: Self) -> Self {
+        self.program.linked_judge = linked.program.linked_judge;
+        self.files.0.extend(linked.files.0);
         self
     }
 

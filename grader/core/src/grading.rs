@@ -215,6 +215,7 @@ impl<'a> Grading<'a> {
             shard: plan.shard,
             policy: plan.environment.policy,
             isolation: self.harness.isolation,
+            may_share_state: self.harness.may_share_state,
             vlevel: plan.environment.vlevel,
         }
     }
@@ -280,17 +281,20 @@ impl<'a> Grading<'a> {
     }
 
     /// Returns the isolation that the runs really get. Tests that start processes, and tests on the
-    /// real clock, can be isolated although the user did not request full isolation.
+    /// real clock, can be isolated although the user did not request full isolation. The result is
+    /// `auto` only if the first run of each test is isolated.
     fn effective_isolation(&self) -> Option<Isolation> {
         let requested = self.harness.isolation?;
         let is_isolated = |suite: &SuiteInfo| {
             let clock = suite.clock(self.plan.environment.clock);
-            suite.processes || requested.for_run(false, clock) == Isolation::Full
+            let has_only_first_runs = self.plan.count == 1 && suite.kind == SuiteKind::Runs;
+            let checks_sharing = self.harness.may_share_state && has_only_first_runs;
+            suite.processes || requested.for_run(checks_sharing, clock) == Isolation::Full
         };
         let has_runs = |suite: &&SuiteInfo| suite.implemented && suite.kind != SuiteKind::Reads;
         let mut suites = self.suites.iter().filter(has_runs).peekable();
         let is_full = suites.peek().is_some() && suites.all(is_isolated);
-        Some(if is_full { Isolation::Full } else { requested })
+        if is_full { Some(Isolation::Full) } else { self.harness.simulated_isolation() }
     }
 
     /// Executes the runs and returns the report. The machine's capacity is divided into shares. The

@@ -46,11 +46,8 @@ fn submission_is_selected_by_flag_settings_or_current_folder() {
     // The submission and the reference were each built once, and no temporary build files remain.
     let mut programs = crate::files(&dir.path("target/grader/programs"));
     programs.sort();
-    assert_eq!(programs.len(), 2, "{programs:?}");
-    assert!(
-        programs[0].starts_with("mine-") && programs[1].starts_with("reference-"),
-        "{programs:?}"
-    );
+    let names: Vec<_> = programs.iter().filter_map(|name| Some(name.rsplit_once('-')?.0)).collect();
+    assert_eq!(names, ["mine", "mine-library", "reference"], "{programs:?}");
     assert_eq!(submission(grader(&dir, "list --json").current_dir(dir.path("mine"))), "my own");
     assert_eq!(crate::files(&dir.path("mine")).len(), 2);
 }
@@ -123,6 +120,23 @@ fn submission_is_rebuilt_after_a_source_change() {
     assert_eq!(programs(), first);
     fs::write(dir.path("mine/src/lib.rs"), format!("{MINIMAL_LIB} // changed")).expect("written");
     assert_ne!(programs(), first);
+}
+
+#[test]
+#[ignore = "slow"]
+fn concurrent_graders_build_a_submission_only_once() {
+    let dir = dir_with_submission(MINIMAL_LIB);
+    let builders = std::thread::scope(|scope| {
+        let list = || grader(&dir, "list -S mine").assert().success().get_output().stderr.clone();
+        let threads = [(); 3].map(|()| scope.spawn(list));
+        let outputs = threads.map(|thread| thread.join().expect("no panic"));
+        let has_built = |stderr: &&Vec<u8>| {
+            String::from_utf8_lossy(stderr).lines().any(|line| line == "building `mine` …")
+        };
+        outputs.iter().filter(has_built).count()
+    });
+    // One grader compiles the library. The same grader or another one links the program.
+    assert!((1..=2).contains(&builders), "{builders}");
 }
 
 /// Test cases for finding locks in compiled code. Each case has the source code and the expected
@@ -214,9 +228,7 @@ fn build_detects_std_locks_and_spin_locks_in_compiled_code() {
         fs::write(dir.path("mine/src/lib.rs"), format!("{MINIMAL_LIB}\n{text}")).expect("written");
         let _ = fs::remove_dir_all(dir.path("target/grader/programs"));
         grader(&dir, "list -S mine").assert().success();
-        let program = &crate::files(&dir.path("target/grader/programs"))[0];
-        let file = dir.path(&format!("target/grader/programs/{program}/locks.json"));
-        let found = crate::read_json(&file);
+        let found = crate::read_json(&built_files(&dir, "locks.json")[0]);
         let found: protocol::Locks = serde_json::from_value(found).expect("locks");
         let mut found: Vec<&String> = found.foreign.values().chain(found.atomic.values()).collect();
         found.dedup();

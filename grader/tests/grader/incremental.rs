@@ -125,7 +125,20 @@ fn ci_and_grading_builds_do_not_use_incremental_compilation() {
     grader_in_submission(&dir, "run --gradescope ../results.json").assert().success();
     assert_eq!(find_build_files(&dir, "/incremental"), [] as [PathBuf; 0]);
     assert_eq!(find_build_files(&dir, "/submission").len(), 1);
-    // An incremental build does not reuse the program of a non-incremental build.
+    // The user's own commands reuse the library of a non-incremental build.
     assert_eq!(built_name(&dir), "first");
-    assert_eq!(find_build_files(&dir, "/submission").len(), 2);
+    assert_eq!(find_build_files(&dir, "/libmine.rlib").len(), 1);
+}
+
+#[test]
+fn incrementally_built_library_is_reused_except_for_points() {
+    let dir = dir_with_name_module();
+    let libraries = || find_build_files(&dir, "/libmine.rlib").len();
+    assert_eq!(built_name(&dir), "first");
+    grader(&dir, "run -S mine").assert().success();
+    assert_eq!(libraries(), 1);
+    for shard in ["1/2", "2/2"] {
+        grader(&dir, &format!("run -S mine --seed 1 --shard {shard}")).assert().success();
+        assert_eq!(libraries(), 2);
+    }
 }

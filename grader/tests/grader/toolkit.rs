@@ -14,6 +14,33 @@ use crate::{TestDir, with_protocol_version};
 const CONTRACTS_SOURCE: &str = "pub struct Submission(pub &'static str);
 impl Submission { pub fn new(name: &'static str) -> Self { Self(name) } }";
 
+/// Source code of the fake judge's library, which is linked with a submission for runs in one
+/// process.
+const HARNESS_SOURCE: &str = r###"
+use std::process::ExitCode;
+
+pub fn main(submission: fn() -> contracts::Submission) -> ExitCode {
+    if std::env::var_os("LAB_HARNESS_RUN").is_some() {
+        return node::main(submission);
+    }
+    print_catalogue(submission().0)
+}
+
+pub fn print_catalogue(name: &str) -> ExitCode {
+    let test = |suite: &str, id: &str, points: u32| format!(
+        r##"{{"id":"{suite}/{id}","course_name":"Test{id}","description":"","steps":[],
+        "points":{points},"limits":{{}}}}"##);
+    let suites: Vec<String> = "SUITES".split(',').map(|suite| format!(
+        r##"{{"id":"{suite}","title":"Suite","course":"C","budget_s":10,"nodes":true,"needs":"{}",
+        "implemented":{},"tests":[{},{}]}}"##,
+        if suite == "bank" { "bank" } else { "raft" }, !name.is_empty(),
+        test(suite, "one", 1), test(suite, "two", 3))).collect();
+    let suites = suites.join(",");
+    println!(r##"{{"protocol":PROTOCOL,"submission":"{name}","suites":[{suites}]}}"##);
+    ExitCode::SUCCESS
+}
+"###;
+
 /// Source code of the fake judge. It forwards each run request to the node program, which contains
 /// the submission.
 const JUDGE_SOURCE: &str = r###"
@@ -24,16 +51,7 @@ fn main() -> ExitCode {
     if std::env::var_os("LAB_HARNESS_RUN").is_some() {
         return run();
     }
-    let test = |suite: &str, id: &str, points: u32| format!(
-        r##"{{"id":"{suite}/{id}","course_name":"Test{id}","description":"","steps":[],
-        "points":{points},"limits":{{}}}}"##);
-    let suites: Vec<String> = "SUITES".split(',').map(|suite| format!(
-        r##"{{"id":"{suite}","title":"Suite","course":"C","budget_s":10,"nodes":true,"needs":"{}",
-        "implemented":false,"tests":[{},{}]}}"##,
-        if suite == "bank" { "bank" } else { "raft" },
-        test(suite, "one", 1), test(suite, "two", 3))).collect();
-    println!(r##"{{"protocol":PROTOCOL,"submission":"","suites":[{}]}}"##, suites.join(","));
-    ExitCode::SUCCESS
+    harness::print_catalogue("")
 }
 
 fn run() -> ExitCode {
@@ -164,7 +182,8 @@ fn built_toolkit(suites: &str) -> PathBuf {
     lock.lock().expect("locked");
     if !built.exists() {
         let dir = dir_with_unbuilt_toolkit(suites);
-        grader(&dir, "list --reference").assert().success();
+        // In CI, `grader` also builds the judge's executable.
+        grader(&dir, "list --reference").env("CI", "true").assert().success();
         fs::remove_dir_all(dir.path("target/grader")).expect("removed");
         let stage = tempfile::tempdir_in(shared).expect("a folder");
         copy_with_mtimes(&[dir.path("toolkit"), dir.path("target")], stage.path());
@@ -197,17 +216,14 @@ pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
         &manifest_text("node", contracts),
         &with_protocol_version(NODE_SOURCE),
     );
-    let judge = "[dependencies]\nnode = { path = '../node' }\n\
+    let judge = "[dependencies]\ncontracts = { path = '../contracts' }\nnode = { path = '../node' }\n\
                  [[bin]]\nname = 'judge'\npath = 'src/main.rs'";
     write_package(
         &toolkit.join("harness"),
         &manifest_text("harness", judge),
-        "pub use node::main;",
+        &with_protocol_version(HARNESS_SOURCE).replace("SUITES", suites),
     );
-    dir.write(
-        "toolkit/harness/src/main.rs",
-        &with_protocol_version(JUDGE_SOURCE).replace("SUITES", suites),
-    );
+    dir.write("toolkit/harness/src/main.rs", JUDGE_SOURCE);
     write_package(
         &toolkit.join("submission-deps"),
         &manifest_text("submission-deps", contracts),

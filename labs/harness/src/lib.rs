@@ -107,7 +107,8 @@ pub fn main_with(labs: &[Lab], submission: fn() -> Submission) -> ExitCode {
 }
 
 /// Like [`main`], but for the toolkit's own tests, on a submission that is known to take no
-/// forbidden locks. Uses only `labs`, without the built-in labs.
+/// forbidden locks and to share no state between its servers. Uses only `labs`, without the
+/// built-in labs.
 ///
 /// `cargo test` also runs the suites that need no submission. It ignores
 /// [long](labkit::Test::is_long) tests unless a filter selects them.

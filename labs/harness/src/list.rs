@@ -59,6 +59,7 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
         limits,
         without_run: without_run.map(|(suite, test)| full_id(suite, test)).collect(),
         explorers: Some(explorers.map(|explorer| explorer.needs.to_owned()).collect()),
+        captures_state: submission.is_some_and(|offer| offer.captures_state),
     }
 }
 

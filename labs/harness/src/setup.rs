@@ -48,7 +48,8 @@ pub(crate) fn load(harness: Harness) -> io::Result<TestSetup> {
     let Some(file) = file() else {
         // `grader run` does not search the reference solutions for locks either.
         let locks = harness.tests_toolkit.then(Locks::default);
-        return Ok(TestSetup { suites: linked_suites(harness), locks, ..TestSetup::default() });
+        let (suites, shares_no_state) = (linked_suites(harness), harness.tests_toolkit);
+        return Ok(TestSetup { suites, locks, shares_no_state, ..TestSetup::default() });
     };
     let read = || io::Result::Ok(serde_json::from_slice(&fs::read(&file)?)?);
     read().map_err(|error| {

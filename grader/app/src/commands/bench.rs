@@ -125,7 +125,10 @@ fn measure_all(
     base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Metrics> {
-    let mut harness = build::harness_for(source, Needs::all(Isolation::None), base, interrupt)?;
+    let build = |isolation| build::harness_for(source, Needs::all(isolation), base, interrupt);
+    let (isolated, linked) = (build(Isolation::Full)?, build(Isolation::None)?);
+    let isolation = linked.isolation;
+    let mut harness = Harness { isolation, ..isolated.with_single_process_program(linked) };
     // Use the faster fork servers that are meant for the user's own code. The submission is already
     // trusted, because the runtime benchmark runs it without a sandbox.
     harness.program.fork_servers = ForkServers::for_own_code();

@@ -61,8 +61,8 @@ fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -
     if plan.is_own_code {
         harness.program.fork_servers = ForkServers::for_own_code();
     }
-    // `--isolation auto` isolates the first run of each test. An exploration has no tests, so none
-    // of its runs is treated as a first run.
+    // `--isolation auto` may isolate the first run of each test. An exploration has no tests, so
+    // none of its runs is treated as a first run.
     let isolation = harness.isolation.map(|isolation| isolation.for_run(false, Clock::Sim));
     Ok(Harness { isolation, ..harness })
 }

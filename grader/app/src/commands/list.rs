@@ -12,6 +12,7 @@ use crate::exit::{Defect, PASSED, Result};
 use crate::files::current_folder;
 use crate::intake;
 use crate::plan::BaseConfig;
+use crate::plan::isolation;
 use crate::plan::limits::LimitRules;
 use crate::plan::scoring::ScoringRules;
 use crate::plan::select::{Coverage, Selection};
@@ -44,7 +45,10 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
     let check = |catalogue: &Catalogue| scoring.check(catalogue).and(limits.check(catalogue));
     let catalogue = match &source {
         Some(source) => {
-            let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
+            // Build the programs that `grader run` needs by default.
+            let is_own_code = isolation::is_own_code(source, &args.submission, &base.settings);
+            let isolation = isolation::resolve(Isolation::Auto, is_own_code);
+            let needs = Needs { suites: &|_| Vec::new(), isolation };
             build::check_names(source, base, interrupt, |catalogue| selection.check(catalogue))?;
             let harness =
                 build::minimal_harness(source, needs, &selection, base, interrupt, |catalogue| {

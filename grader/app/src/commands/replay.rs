@@ -16,7 +16,7 @@ mod why;
 mod window;
 
 use protocol::mark::Mark;
-use protocol::{Clock, FailureKind, Request};
+use protocol::{Clock, FailureKind, Isolation, Request};
 use runner::{Allowance, Ending, Program, RunResult, run_once};
 
 use crate::build::{self, Harness, go};
@@ -55,9 +55,14 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     // Use the default settings for the simulation, because a replay's command line contains
     // everything that affects the run. Other parts of the settings file, such as the build options,
     // still apply.
-    let run_environment = RunEnvironment::new(&args.world, &Settings::default());
+    let mut run_environment = RunEnvironment::new(&args.world, &Settings::default());
     views.check_search(run_environment.clock)?;
     let source = find_submission(&args, &mut base)?;
+    // A printed replay command has the option `--was`. If it has no `--isolation`, the original run
+    // was isolated.
+    if args.was.is_none() && isolation::is_own_code(&source, &args.submission, &base.settings) {
+        run_environment.mark_trusted();
+    }
     let debugger = args.debug.then(|| Debugger::for_submission(&source, &base)).transpose()?;
 
     if recorded.is_some() && !is_source_given {
@@ -83,8 +88,10 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         _ => views,
     };
     let live_log = !args.why && has_live_log(&views, &program, &source, &run_environment);
+    let isolation =
+        harness.isolation.map(|mode| planned.run_isolation(mode, harness.may_share_state));
     let allowance = Allowance { live_log, ..planned.allowance };
-    let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
+    let allowance = allowance.with(isolation.unwrap_or(Isolation::Full));
     let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut result = run_and_explain(run, debugger.is_some(), &interrupt)?;
     select_failure(&mut result, args.was, recorded.as_ref());
@@ -105,7 +112,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
 
     let is_log_shown = views.is_log_on_screen();
     let origin = RunOrigin::new(&source, &harness, &base);
-    let line = replay_command(&origin, &planned, &args, &run_environment, result.mark());
+    let line = replay_command(&origin, &planned, &args, &run_environment, isolation, result.mark());
     let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
     views.show(&title, &result, &with_switches(line.to_string()), |trace| {
         let full = reports::replay::within(&line.to_string(), &current_folder()?);
@@ -301,6 +308,7 @@ fn replay_command<'a>(
     planned: &'a PlannedTest,
     args: &'a ReplayArgs,
     run_environment: &RunEnvironment,
+    isolation: Option<Isolation>,
     mark: Mark,
 ) -> ReplayLine<'a> {
     let target =
@@ -311,9 +319,7 @@ fn replay_command<'a>(
         seed: args.seed.map_or(0, |Seed(seed)| seed),
         clock: planned.clock,
         policy: run_environment.policy,
-        isolation: origin
-            .exploration_isolation
-            .map(|isolation| planned.run_isolation(isolation, true)),
+        isolation,
         limits: planned.limit_overrides,
         mark,
     }

@@ -10,6 +10,7 @@ use protocol::{Isolation, NODE_MARKER, NodeProgram};
 
 use crate::build::artifacts::BuildFor;
 use crate::build::builder::RustBuilder;
+use crate::build::rust::Host;
 use crate::build::{self, features};
 use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop, USAGE};
@@ -60,7 +61,7 @@ fn add_copied_lab(package: &Package, labs: &mut Vec<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-/// Builds the programs of `package`, and returns the path of the script that starts the tests.
+/// Builds the program of `package`, and returns the path of the script that starts the tests.
 fn build_launcher(
     package: &Package,
     settings: &Settings,
@@ -69,15 +70,14 @@ fn build_launcher(
     let requested = env::var("LAB_ISOLATION").ok().and_then(|text| text.trim().parse().ok());
     let is_joined = requested.or(settings.isolation) == Some(Isolation::None)
         || !builder.artifacts.lacks_suites()?;
-    let isolation = if is_joined { Isolation::None } else { Isolation::Full };
-    let programs = builder.build_programs(package, isolation)?;
-    let executables = programs.single_process.iter().chain([&programs.node]);
-    executables.filter_map(|file| file.parent()).for_each(cache::hold_until_exit);
-    let setup = builder.test_setup(&programs.node, settings)?;
-    let (program, node) = if let Some(joined) = &programs.single_process {
-        (joined.as_path(), None)
+    let host = if is_joined { Host::Judge } else { Host::Node };
+    let built = builder.prepare_package(package, host)?.program(host)?;
+    built.path.parent().into_iter().for_each(cache::hold_until_exit);
+    let setup = builder.test_setup(&built, host, settings)?;
+    let (program, node) = if is_joined {
+        (built.path.as_path(), None)
     } else {
-        let (path, anew) = (programs.node.clone(), builder.settings.may_run_before_main());
+        let (path, anew) = (built.path.clone(), builder.settings.may_run_before_main());
         let node = NodeProgram { path, seal: String::new(), locks: None, anew };
         (builder.artifacts.judge()?, Some(node))
     };

@@ -190,6 +190,33 @@ pub(super) fn claim(entry: &Path) -> Claim {
     }
 }
 
+/// Makes other processes wait before they build the same cache entry, until this value is dropped.
+#[must_use = "another process may start to build as soon as this value is dropped"]
+pub struct BuildLock {
+    _claim: Claim,
+}
+
+/// Waits until no other process or thread is building `entry`, and calls `on_wait` if it has to.
+/// The caller must then check again whether the entry exists.
+///
+/// Errors are ignored, because two builds of one entry only waste time.
+pub fn lock_build(entry: &Path, on_wait: impl FnOnce()) -> BuildLock {
+    // The entry's own lock cannot be used, because each waiting process shares that lock.
+    let name = entry.with_added_extension("building");
+    let (mut result, mut on_wait) = (Claim::Unknown, Some(on_wait));
+    let _ = wait_for_lock(|| {
+        result = claim(&name);
+        if matches!(result, Claim::InUse) {
+            if let Some(on_wait) = on_wait.take() {
+                on_wait();
+            }
+            return Err(TryLockError::WouldBlock);
+        }
+        Ok(())
+    });
+    BuildLock { _claim: result }
+}
+
 /// Deletes each lock file whose entry does not exist in `folder`. A process leaves such lock files
 /// behind if it is killed.
 pub(super) fn remove_stale_locks(folder: &Path) {

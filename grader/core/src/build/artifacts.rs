@@ -3,7 +3,8 @@
 //! `grader` may ship with a [packaged] (precompiled) judge and packaged crates. With a packaged
 //! judge, a submission in another language does not need cargo. Isolated runs of a Rust submission
 //! then need only the libraries that a node links to. With packaged crates, cargo is not needed at
-//! all. Without either, cargo builds the node's libraries and the judge together.
+//! all. Without either, cargo builds the node's libraries and the judge together. It links the
+//! judge's executable only if a command needs isolated runs.
 
 mod cargo_build;
 
@@ -23,6 +24,7 @@ use super::lock_file::LockFile;
 use super::names::HARNESS;
 use super::packaged;
 use super::prebuilt::{BuildScope, BuiltCrates, Prebuilt};
+use super::stage::Host;
 use crate::embedded;
 use crate::exit::Result;
 use crate::files::write_if_changed;
@@ -66,6 +68,7 @@ pub struct Artifacts<'a> {
     compiler: OnceLock<Result<Compiler>>,
     crates: OnceLock<Option<BuildOutputs>>,
     node_side: OnceLock<Result<Prebuilt>>,
+    with_suites: OnceLock<Result<Prebuilt>>,
     both_sides: OnceLock<Result<Prebuilt>>,
 }
 
@@ -80,7 +83,7 @@ impl<'a> Artifacts<'a> {
     ) -> Self {
         let packaged_judge =
             if settings.needs_custom_judge() { None } else { packaged::unpacked_judge(toolkit) };
-        let (compiler, crates, node_side, both_sides) = Default::default();
+        let (compiler, crates, node_side, with_suites, both_sides) = Default::default();
         Self {
             build_for,
             toolkit,
@@ -90,6 +93,7 @@ impl<'a> Artifacts<'a> {
             compiler,
             crates,
             node_side,
+            with_suites,
             both_sides,
         }
     }
@@ -105,7 +109,7 @@ impl<'a> Artifacts<'a> {
     pub fn judge(&self) -> Result<&Path> {
         match self.packaged_judge {
             Some(judge) => Ok(judge),
-            None => Ok(&self.both_sides()?.suites().judge),
+            None => self.both_sides()?.judge(),
         }
     }
 
@@ -189,21 +193,41 @@ impl<'a> Artifacts<'a> {
         build().map_err(cache::explain)
     }
 
-    /// Returns the node's libraries together with the [suites](Prebuilt::suites), which are needed
-    /// for runs in a single process. Builds them on first use.
-    pub fn both_sides(&self) -> Result<&Prebuilt> {
-        get_or_try_init(&self.both_sides, || {
-            let prebuilt = self.build(BuildScope::NodeAndJudge)?;
-            let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
-            if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
-                // Record the labs whose suites were built. If the write fails, sessions with few
-                // runs continue to use isolated runs, which do not need this build.
-                let record = self.built_labs_file()?;
-                let _ = write_if_changed(&record, labs.join("\n"));
-                let _ = fs::remove_file(lost_time_file(&record));
+    /// Returns the libraries for linking a submission with `host`. Builds them on first use.
+    pub(super) fn libraries_for(&self, host: Host) -> Result<&Prebuilt> {
+        match host {
+            Host::Node => self.node_side(),
+            Host::Judge if self.both_sides.get().is_some() => self.both_sides(),
+            Host::Judge => {
+                get_or_try_init(&self.with_suites, || self.build_suites(BuildScope::NodeAndSuites))
             }
-            Ok(prebuilt)
-        })
+        }
+    }
+
+    /// Returns the libraries for compiling a submission without linking it. Builds as little as
+    /// possible.
+    pub(super) fn libraries_to_compile(&self) -> Result<&Prebuilt> {
+        self.libraries_for(if self.is_packaged() { Host::Node } else { Host::Judge })
+    }
+
+    /// Returns the node's libraries together with the [suites](Prebuilt::suites) and the judge's
+    /// executable. Builds them on first use.
+    pub fn both_sides(&self) -> Result<&Prebuilt> {
+        get_or_try_init(&self.both_sides, || self.build_suites(BuildScope::NodeAndJudge))
+    }
+
+    /// Builds `scope`, which includes the suites.
+    fn build_suites(&self, scope: BuildScope) -> Result<Prebuilt> {
+        let prebuilt = self.build(scope)?;
+        let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
+        if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
+            // Record the labs whose suites were built. If the write fails, sessions with few runs
+            // continue to use isolated runs, which do not need this build.
+            let record = self.built_labs_file()?;
+            let _ = write_if_changed(&record, labs.join("\n"));
+            let _ = fs::remove_file(lost_time_file(&record));
+        }
+        Ok(prebuilt)
     }
 
     /// Returns whether single-process runs would first have to build the suites. Isolated runs do
@@ -256,8 +280,13 @@ impl<'a> Artifacts<'a> {
 
     /// Returns the total wall-clock time of the cargo builds so far.
     pub(super) fn build_time(&self) -> Duration {
-        let builds = [&self.node_side, &self.both_sides].into_iter().filter_map(OnceLock::get);
-        builds.flatten().map(|prebuilt| prebuilt.build_time).sum()
+        let builds = [&self.node_side, &self.with_suites, &self.both_sides];
+        builds
+            .into_iter()
+            .filter_map(OnceLock::get)
+            .flatten()
+            .map(|prebuilt| prebuilt.build_time)
+            .sum()
     }
 }
 

@@ -164,6 +164,7 @@ pub(super) fn build_command(
         description: name,
         manifest: toolkit.root().join("Cargo.toml"),
         packages: vec![name.to_owned()],
+        only_libraries: false,
         features: None,
         toolkit,
         toolchain: None,
@@ -186,6 +187,8 @@ pub(super) struct BuildRequest<'a> {
     pub(super) manifest: PathBuf,
     /// Names of the packages to build.
     pub(super) packages: Vec<String>,
+    /// Whether to skip the executables of the packages.
+    pub(super) only_libraries: bool,
     /// The exact features to enable, or `None` for the default features.
     pub(super) features: Option<&'a [String]>,
     /// The toolkit, which provides cargo's target directory and working directory. Cargo and the
@@ -313,6 +316,7 @@ impl BuildRequest<'_> {
         for package in &self.packages {
             command.args(["-p", package]);
         }
+        command.args(self.only_libraries.then_some("--lib"));
         if let Some(features) = self.features {
             command.args(["--no-default-features", "--features", &features.join(",")]);
         }

@@ -20,6 +20,7 @@ use sha2::{Digest, Sha256};
 use super::cache::{self, short_name};
 use super::lock_file::Library;
 use super::manifest::Manifest;
+use super::prebuilt::BuildScope;
 use super::rustc::{
     self, extern_arguments, library_file, option, path_argument, remap_path_arguments,
 };
@@ -52,8 +53,8 @@ pub(super) struct BuiltCourse {
     pub(super) files: Vec<PathBuf>,
     /// The generated library that is linked instead of the crate `harness`.
     pub(super) harness: PathBuf,
-    /// The executable that judges submissions.
-    pub(super) judge: PathBuf,
+    /// The executable that judges submissions, if it was requested.
+    pub(super) judge: Option<PathBuf>,
 }
 
 /// The compiler and the libraries that are used to build a course's crates.
@@ -84,6 +85,7 @@ pub(super) fn digest(folders: &[PathBuf]) -> Result<Sha256> {
 pub(super) fn build(
     folders: &[PathBuf],
     tools: CompilerSetup<'_>,
+    scope: BuildScope,
     cache_root: &Path,
     interrupt: &Interrupt,
 ) -> Result<BuiltCourse> {
@@ -132,7 +134,8 @@ pub(super) fn build(
     let dependencies =
         vec![builder.library("contracts"), (MAIN_LIBRARY.to_owned(), harness.clone())];
     let error = "cannot link the test program with the course's crates from the setting `labs`";
-    let judge = builder.build(&CompileUnit::generated(JUDGE_CRATE, source, dependencies, error))?;
+    let unit = CompileUnit::generated(JUDGE_CRATE, source, dependencies, error);
+    let judge = (scope == BuildScope::NodeAndJudge).then(|| builder.build(&unit)).transpose()?;
     Ok(BuiltCourse { apis, files, harness, judge })
 }
 
@@ -309,10 +312,13 @@ impl Builder<'_> {
         };
         cache::hold_until_exit(&folder);
         if !cache::is_intact(&folder) {
-            let _activity = Activity::new("building the course's labs".to_owned());
-            let stage = cache::temp_folder(&self.cache, "building").map_err(build_io_error)?;
-            self.compile(unit, kind, stage.path())?;
-            cache::keep(stage, &folder).map_err(build_io_error)?;
+            let mut activity = Activity::new("building the course's labs".to_owned());
+            let _lock = cache::lock_build(&folder, || activity.waits(cache::OTHER_BUILDS));
+            if !cache::is_intact(&folder) {
+                let stage = cache::temp_folder(&self.cache, "building").map_err(build_io_error)?;
+                self.compile(unit, kind, stage.path())?;
+                cache::keep(stage, &folder).map_err(build_io_error)?;
+            }
         }
         self.built_files.push(file.clone());
         Ok(file)

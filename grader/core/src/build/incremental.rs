@@ -27,21 +27,9 @@ const LOCK_FILE: &str = "lock";
 const ADDRESS_DEPENDENT_CRATE: &str = "hashbrown";
 
 impl RustBuilder<'_> {
-    /// Returns the folder for compiling `package` incrementally against `libraries`, or `None` if
-    /// the package must be compiled from scratch.
-    ///
-    /// Only the package that the user is working on is compiled incrementally. A build for a grade
-    /// includes all labs, and is never incremental.
-    pub(super) fn incremental_folder(
-        &self,
-        package: &Package,
-        sources: &Sources,
-        libraries: &Path,
-    ) -> Option<PathBuf> {
-        let is_users_package = matches!(self.artifacts.build_for, BuildFor::OneSubmission(_))
-            && std::env::current_dir()
-                .is_ok_and(|current_dir| current_dir.starts_with(&package.path))
-            && !protocol::is_ci();
+    /// Returns whether a library that was compiled incrementally from `sources` may be used. A build
+    /// for a grade includes all labs, and never uses such a library.
+    pub(super) fn accepts_incremental(&self, sources: &Sources) -> bool {
         // Incremental builds could change the order of hash maps that depend on code addresses. A
         // course's additional libraries may also contain such maps.
         let runs_as_graded = self.settings.dependencies.is_empty()
@@ -50,10 +38,26 @@ impl RustBuilder<'_> {
                 .dependencies
                 .iter()
                 .all(|dep| dep.package != ADDRESS_DEPENDENT_CRATE);
+        matches!(self.artifacts.build_for, BuildFor::OneSubmission(_))
+            && !protocol::is_ci()
+            && runs_as_graded
+    }
+
+    /// Returns the folder for compiling `package` incrementally against `libraries`, or `None` if
+    /// the package must be compiled from scratch. Only the package that the user is working on is
+    /// compiled incrementally.
+    pub(super) fn incremental_folder(
+        &self,
+        package: &Package,
+        sources: &Sources,
+        libraries: &Path,
+    ) -> Option<PathBuf> {
+        let is_users_package =
+            std::env::current_dir().is_ok_and(|current_dir| current_dir.starts_with(&package.path));
         // Incremental compilation does not help if the code is searched for locks. The search needs
         // a single codegen unit, which every edit would invalidate.
         let is_faster = || !self.for_debugger && LockSearch::for_sources(sources).is_none();
-        (is_users_package && runs_as_graded && is_faster()).then(|| {
+        (is_users_package && self.accepts_incremental(sources) && is_faster()).then(|| {
             let hash = Sha256::new_with_prefix(format!(
                 "{:?}",
                 (&package.path, libraries, self.sandbox.mode().to_string())

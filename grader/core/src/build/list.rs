@@ -79,6 +79,18 @@ pub(super) fn query_judge_and_node(
     Ok(Catalogue { suites: suites.collect(), submission: cut(&offer.submission), ..trusted })
 }
 
+/// Returns the catalogue of `program`, which links a submission with the judge. The submission can
+/// change the response, just as it can forge the result of a run in the judge's process.
+pub(super) fn query_linked(
+    program: &Path,
+    sandbox: &Sandbox,
+    interrupt: &Interrupt,
+) -> Result<Catalogue> {
+    let catalogue: Catalogue =
+        query(ProgramKind::Submission, program, &["list", "--json"], sandbox, interrupt)?;
+    Ok(Catalogue { submission: cut(&catalogue.submission), ..catalogue })
+}
+
 /// Returns the catalogue of `judge` alone, without querying a submission for the suites that it
 /// implements.
 pub(super) fn query_judge(

@@ -18,13 +18,14 @@
 //! | `allowed` | checks a submission's dependencies and suggests replacements |
 //! | [`sources`] | collects the source files of a submission |
 //! | [`rust`] | builds and caches the programs of a Rust submission |
-//! | `stage` | compiles and links one program of a Rust submission |
+//! | `stage` | compiles a Rust submission, and links its programs |
 //! | `incremental` | caches incremental compilation data for the user's own package |
 //! | `rustc` | runs the compiler |
 //! | [`rustdoc`] | builds the documentation of the toolkit's crates |
 //! | `code` | finds symbol references in compiled code, with their source locations |
 //! | `locks` | finds locks in compiled code that the runtime cannot observe |
 //! | [`lock_rules`] | specifies the labs for which such locks matter |
+//! | `statics` | finds static variables in a compiled library |
 //! | `cargo` | runs cargo |
 //! | `cargo_memo` | caches the result of the last cargo build until its inputs change |
 //! | `libraries` | lists the libraries that the compiler may read for a submission |
@@ -72,6 +73,7 @@ pub mod servers;
 pub mod sources;
 mod stage;
 mod starts;
+mod statics;
 mod style_check;
 mod test_setup;
 pub mod trial;
@@ -85,7 +87,7 @@ use confine::{PlacedProgram, Sandbox};
 pub use grader_base::harness::{Harness, Needs};
 use grader_base::harness::{adopt_orphans, place};
 use grader_base::{cache, diagnosis};
-use protocol::{Catalogue, Isolation, SuiteInfo, harmless};
+use protocol::{Catalogue, Isolation, Locks, SuiteInfo, harmless};
 use reports::remarks::{Note, Subject};
 use runner::{Judge, Program};
 use serde_json::json;
@@ -105,7 +107,7 @@ use artifacts::{Artifacts, BuildFor};
 use backends::{BuildContext, Builder};
 use builder::RustBuilder;
 use features::FeatureSet;
-use rust::Programs;
+use rust::{BuiltProgram, Host, SubmissionBuild};
 use servers::PreparedServers;
 
 /// Creates a harness from the prebuilt executable `program`, and queries the executable for its
@@ -256,8 +258,8 @@ fn build_reference(
     interrupt: &Interrupt,
 ) -> Result<Harness> {
     with_builder(BuildFor::Reference(wanted), base, interrupt, |builder| {
-        builder
-            .harness_for_submission(&builder.reference_programs(needs.isolation)?, needs.isolation)
+        let submission = builder.prepare_reference(first_host(needs.isolation))?;
+        builder.harness_for_submission(&submission, needs.isolation)
     })
 }
 
@@ -358,29 +360,54 @@ pub fn with_builder<T>(
         .inspect_err(|_| cache::restart_if_damaged())
 }
 
+/// Returns the host of the program that every session with `isolation` needs.
+fn first_host(isolation: Isolation) -> Host {
+    if isolation == Isolation::Full { Host::Node } else { Host::Judge }
+}
+
 impl RustBuilder<'_> {
-    /// Creates the harness that combines the judge with `program`, an executable that this builder
-    /// has compiled.
-    fn harness_for_program(&self, program: &Path) -> Result<Harness> {
+    /// Creates the harness that combines the judge with the node executable `node`. `locks` is the
+    /// result of the search for locks in that executable.
+    fn isolated_harness(&self, node: &Path, locks: Locks) -> Result<Harness> {
         let Self { sandbox, interrupt, artifacts, settings, .. } = self;
-        let executable = place_cached(program, sandbox)?;
+        let executable = place_cached(node, sandbox)?;
         let judge = place(artifacts.judge()?, sandbox)?;
         adopt_orphans();
         let catalogue =
             list::query_judge_and_node(judge.path(), executable.path(), sandbox, interrupt)?;
-        let catalogue = with_exploration(catalogue);
-        changes::check_labs(&catalogue, settings)?;
-        let locks = rust::read_found_locks(program)?;
         let (path, anew) = (judge.path().to_owned(), settings.may_run_before_main());
         let judge_config = Some(Judge { path, locks, anew, confines_itself: true });
         let program =
             Program { judge: judge_config, ..Program::confined(executable.path(), sandbox) };
-        let harness = Harness::new(program, (vec![executable, judge], None), sandbox, catalogue);
-        Ok(Harness {
-            isolation: Some(Isolation::Full),
-            toolkit_time: artifacts.build_time(),
-            ..harness
-        })
+        let files = (vec![executable, judge], None);
+        Ok(Harness::new(program, files, sandbox, with_exploration(catalogue)))
+    }
+
+    /// Creates the harness whose only program is `linked`, which contains the judge and the
+    /// submission. If a run is isolated, the judge starts this program again as a node.
+    fn linked_harness(&self, linked: &BuiltProgram) -> Result<Harness> {
+        let Self { sandbox, interrupt, settings, .. } = self;
+        let executable = place_cached(&linked.path, sandbox)?;
+        adopt_orphans();
+        let mut catalogue = list::query_linked(executable.path(), sandbox, interrupt)?;
+        // Unsafe code and a course's additional libraries can share state in ways that the search
+        // for statics does not find.
+        let may_share_state = std::mem::take(&mut catalogue.captures_state)
+            || settings.allow_unsafe
+            || !settings.dependencies.is_empty()
+            || linked.has_statics()?;
+        let (path, anew) = (executable.path().to_owned(), settings.may_run_before_main());
+        // Code that runs before `main` would run before the judge could confine itself.
+        let judge =
+            Judge { path: path.clone(), locks: linked.locks.clone(), anew, confines_itself: !anew };
+        let program = Program {
+            judge: Some(judge),
+            linked_judge: Some(path.clone()),
+            ..Program::confined(path, sandbox)
+        };
+        let files = (vec![executable], None);
+        let harness = Harness::new(program, files, sandbox, with_exploration(catalogue));
+        Ok(Harness { may_share_state, ..harness })
     }
 
     /// Builds `package` and adds the style suite, which only reads the source code.
@@ -390,21 +417,39 @@ impl RustBuilder<'_> {
     fn harness_for_package(&self, package: &Package, isolation: Isolation) -> Result<Harness> {
         let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
         let isolation = if would_wait { Isolation::Full } else { isolation };
-        let mut harness =
-            self.harness_for_submission(&self.build_programs(package, isolation)?, isolation)?;
+        let submission = self.prepare_package(package, first_host(isolation))?;
+        let mut harness = self.harness_for_submission(&submission, isolation)?;
         harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(harness)
     }
 
-    /// Creates the harness for a submission's `programs`, for runs with the given `isolation`.
-    fn harness_for_submission(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
-        let mut harness = self.harness_for_program(&programs.node)?;
-        if let Some(joined) = &programs.single_process {
-            let executable = place_cached(joined, self.sandbox)?;
-            harness.program.linked_judge = Some(executable.path().to_owned());
-            harness.files.0.push(executable);
-        }
-        apply_course_changes(Harness { isolation: Some(isolation), ..harness }, self.settings)
+    /// Builds the programs of `submission` that runs with `isolation` need, and returns their
+    /// harness.
+    ///
+    /// Isolated runs on the simulated clock always use the node executable. Memory addresses, and
+    /// thus the order of some hash maps, are then the same as in a graded run.
+    fn harness_for_submission(
+        &self,
+        submission: &SubmissionBuild<'_>,
+        isolation: Isolation,
+    ) -> Result<Harness> {
+        let isolated_harness = || {
+            let node = submission.program(Host::Node)?;
+            self.isolated_harness(&node.path, node.locks.clone())
+        };
+        let harness = if isolation == Isolation::Full {
+            isolated_harness()?
+        } else {
+            let linked = self.linked_harness(&submission.program(Host::Judge)?)?;
+            if isolation == Isolation::Auto && linked.may_share_state {
+                isolated_harness()?.with_single_process_program(linked)
+            } else {
+                linked
+            }
+        };
+        changes::check_labs(&harness.catalogue, self.settings)?;
+        let (isolation, toolkit_time) = (Some(isolation), self.artifacts.build_time());
+        apply_course_changes(Harness { isolation, toolkit_time, ..harness }, self.settings)
     }
 
     /// Creates the harness for `servers`, which are started by a command. The catalogue marks the
@@ -431,7 +476,7 @@ impl RustBuilder<'_> {
         let program = Program::confined(executable.path(), self.sandbox);
         // The judge contains no code of the submission, so it can confine itself and needs no
         // launcher.
-        let (path, locks) = (program.path.clone(), protocol::Locks::default());
+        let (path, locks) = (program.path.clone(), Locks::default());
         let judge = Some(Judge { path, locks, anew: false, confines_itself: true });
         let program =
             Program { sources: readable_folders, command: Some(command), judge, ..program };

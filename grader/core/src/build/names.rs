@@ -20,3 +20,7 @@ pub(super) const CONTRACTS: &str = "contracts";
 
 /// Name of the package with the reference solutions of all labs.
 pub(super) const REFERENCE: &str = "reference";
+
+/// Name of the package with the reference solution of MapReduce, which always runs in processes of
+/// its own.
+pub(super) const MAPREDUCE: &str = "mapreduce";

@@ -18,7 +18,7 @@ use super::course::{self, CompilerSetup};
 use super::libraries::{common_folder, isolated_folder};
 use super::lock_file::{Library, LockFile};
 use super::manifest::{Dependency, Manifest, Refusal};
-use super::names::{CONTRACTS, HARNESS, JUDGE, NODE, REFERENCE, SUBMISSION_DEPS};
+use super::names::{CONTRACTS, HARNESS, JUDGE, MAPREDUCE, NODE, REFERENCE, SUBMISSION_DEPS};
 use super::{allowed, extra_libraries};
 use crate::exit::{Result, SETUP, Stop};
 use crate::plan::toolkit::Toolkit;
@@ -65,10 +65,10 @@ pub struct Prebuilt {
 pub struct Suites {
     /// The judge as a library, which is linked with a submission for runs in a single process.
     pub(crate) harness: PathBuf,
-    /// The executable that judges isolated runs.
-    pub(crate) judge: PathBuf,
+    /// The executable that judges isolated runs, or `None` if only the library was built.
+    judge: Option<PathBuf>,
     /// The toolkit's own judge executable, which does not contain a course's labs.
-    toolkit_judge: PathBuf,
+    toolkit_judge: Option<PathBuf>,
 }
 
 /// The parts of the toolkit that cargo builds.
@@ -76,7 +76,9 @@ pub struct Suites {
 pub(super) enum BuildScope {
     /// Only the libraries that a submission's node processes are linked to.
     Node,
-    /// The node's libraries, and also the judge with its suites.
+    /// The node's libraries, and also the judge with its suites as a library.
+    NodeAndSuites,
+    /// All libraries, and also the judge as an executable.
     NodeAndJudge,
 }
 
@@ -97,8 +99,8 @@ impl BuiltCrates {
     /// Returns the toolkit's own judge, which contains none of the course's labs.
     fn suites(&self) -> Result<Suites> {
         let harness = self.library_file(HARNESS)?;
-        let judge = self.outputs.executable(JUDGE).ok_or_else(|| missing_output_error(JUDGE))?;
-        Ok(Suites { harness, judge: judge.to_owned(), toolkit_judge: judge.to_owned() })
+        let judge = self.outputs.executable(JUDGE).map(Path::to_owned);
+        Ok(Suites { harness, judge: judge.clone(), toolkit_judge: judge })
     }
 
     /// Returns the libraries that a submission may depend on, keyed by package name.
@@ -156,8 +158,7 @@ impl Prebuilt {
         interrupt: &Interrupt,
     ) -> Result<Self> {
         let node = crates.library_file(NODE)?;
-        let mut suites =
-            (scope == BuildScope::NodeAndJudge).then(|| crates.suites()).transpose()?;
+        let mut suites = (scope != BuildScope::Node).then(|| crates.suites()).transpose()?;
         let mut libraries = crates.allowed_libraries();
         let mut allowed_files = crates.lock.transitive_files(&libraries, &crates.outputs);
         let mut files = crates.outputs.library_files();
@@ -171,7 +172,7 @@ impl Prebuilt {
         if let Some(suites) = suites.as_mut().filter(|_| !labs.is_empty()) {
             let dependency_dir = common_folder(&files, &cache_root).map_err(copy_error)?;
             let tools = crates.setup_for_course(&compiler, &suites.harness, &dependency_dir);
-            let course = course::build(labs, tools, &cache_root, interrupt)?;
+            let course = course::build(labs, tools, scope, &cache_root, interrupt)?;
             suites.harness = course.harness;
             suites.judge = course.judge;
             files.extend(course.files);
@@ -207,9 +208,21 @@ impl Prebuilt {
     /// Returns the compiled judge and its suites.
     ///
     /// # Panics
-    /// Panics if this value was not returned by `Artifacts::both_sides`.
+    /// Panics if only the node's libraries were built.
     pub fn suites(&self) -> &Suites {
         self.suites.as_ref().expect("both sides are built")
+    }
+
+    /// Returns the executable that judges isolated runs. Only `Artifacts::both_sides` builds it.
+    pub(super) fn judge(&self) -> Result<&Path> {
+        self.suites().judge.as_deref().ok_or_else(|| missing_output_error(JUDGE))
+    }
+
+    /// Returns the libraries of the reference solutions whose servers can share a process.
+    pub(super) fn single_process_solutions(&self) -> Vec<PathBuf> {
+        let mut solutions = self.lock.dependencies_of(REFERENCE, &self.outputs);
+        solutions.retain(|package, _| ![CONTRACTS, MAPREDUCE].contains(&package.as_str()));
+        solutions.into_values().map(|library| library.file).chain(self.reference.clone()).collect()
     }
 
     /// Returns the features and the dependencies that `package` was built with, or `None` if it was
@@ -229,11 +242,12 @@ impl Prebuilt {
     /// dependencies.
     pub(crate) fn content_hash(&self) -> Result<String> {
         let mut hashes = Vec::new();
+        let judge = self.suites().toolkit_judge.as_ref();
         let toolkit_libraries =
             self.libraries.iter().filter(|(package, _)| !self.course_apis.contains(package));
         for file in toolkit_libraries
             .flat_map(|(_, newest)| newest.versions().map(|library| &library.file))
-            .chain([&self.node, &self.suites().toolkit_judge])
+            .chain([&self.node, judge.ok_or_else(|| missing_output_error(JUDGE))?])
         {
             let content = std::fs::read(file).map_err(|error| {
                 Stop::new(SETUP, format!("cannot read `{}`: {error}", file.display()))

@@ -1,4 +1,4 @@
-//! Compiles and links one program of a Rust submission.
+//! Compiles the library of a Rust submission, and links that library into a program.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -14,24 +14,27 @@ use super::incremental::IncrementalDir;
 use super::libraries::with_metadata;
 use super::lock_rules::LockSearch;
 use super::manifest::Manifest;
-use super::names::CONTRACTS;
+use super::names::{CONTRACTS, HARNESS, NODE};
 use super::prebuilt::Prebuilt;
 use super::rustc::{
     self, BuildError, CompileError, INCREMENTAL_DIR, ToolInvocation, extern_arguments,
     library_file, option, path_argument, remap_path_arguments,
 };
 use super::sources::Sources;
+use super::statics;
 use crate::settings::BuildSettings;
-use crate::terminal::Activity;
 use crate::{files, machine};
 
-/// Name of the folder next to the program that contains the submission's sources.
+/// Name of the folder next to the library that contains the submission's sources.
 const SOURCE_DIR: &str = "source";
 /// Name of the generated source file that contains the program's `main` function.
 pub(super) const MAIN_FILE: &str = "main.rs";
 /// Name of the file that lists the locks found in the submission's code. The list is passed to the
 /// judge.
 pub(super) const LOCKS_FILE: &str = "locks.json";
+/// Name of the file that stores whether the submission may define static variables. Only a program
+/// that contains the judge has this file.
+pub(super) const STATICS_FILE: &str = "statics.json";
 /// Name of the file that contains the LLVM IR of the submission's code.
 const LLVM_IR_FILE: &str = "code.ll";
 
@@ -52,8 +55,6 @@ pub(super) struct ProgramInputs<'a> {
     pub(super) code: Code,
     /// The dependencies of the sources, each as its name in the source code and its library file.
     pub(super) dependencies: Vec<(String, PathBuf)>,
-    /// The folder in which the sources are compiled [incrementally](super::incremental), if any.
-    pub(super) incremental_dir: Option<PathBuf>,
 }
 
 /// The code of a submission's library.
@@ -80,45 +81,61 @@ impl Code {
     }
 }
 
-/// The build of one program in a temporary staging folder.
+/// The library that provides the `main` function of a submission's program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Host {
+    /// The node, which hosts the submission's servers for a separate judge.
+    Node,
+    /// The judge with its suites. Such a program can run a test and its servers in one process.
+    Judge,
+}
+
+impl Host {
+    /// Returns the crate name and the file of this library.
+    pub(super) fn library(self, prebuilt: &Prebuilt) -> (&'static str, &Path) {
+        match self {
+            Self::Node => (NODE, &prebuilt.node),
+            Self::Judge => (HARNESS, &prebuilt.suites().harness),
+        }
+    }
+}
+
+/// The build of one library or program in a temporary staging folder.
 pub(super) struct StagedBuild<'a> {
     pub(super) builder: &'a RustBuilder<'a>,
     pub(super) inputs: &'a ProgramInputs<'a>,
-    /// The temporary folder in which the program is built.
+    /// The temporary folder in which the files are built.
     pub(super) staging_dir: &'a Path,
-    /// The folder that the finished program is moved to.
+    /// The folder that the finished files are moved to.
     pub(super) final_dir: &'a Path,
 }
 
 impl StagedBuild<'_> {
-    fn activity(&self) -> Activity {
-        self.builder.activity(format!("building `{}`", self.inputs.code.name()))
-    }
-
-    pub(super) fn build(&self) -> Result<(), BuildError> {
-        let mut activity = self.activity();
-        let Some(Ok(incremental_dir)) =
-            self.inputs.incremental_dir.as_deref().map(IncrementalDir::acquire)
-        else {
-            return self.build_in(None, &mut activity);
+    /// Compiles `sources` into a library, and searches the library for locks. Compiles
+    /// [incrementally](super::incremental) in `incremental_dir`, if that folder is given.
+    pub(super) fn build_library(
+        &self,
+        sources: &Sources,
+        incremental_dir: Option<&Path>,
+    ) -> Result<(), BuildError> {
+        let Some(Ok(incremental_dir)) = incremental_dir.map(IncrementalDir::acquire) else {
+            return self.build_library_in(sources, None);
         };
-        match self.build_in(Some(incremental_dir.folder), &mut activity) {
+        match self.build_library_in(sources, Some(incremental_dir.folder)) {
             // Retry without the incremental cache, because the cache may be corrupt or the file
             // system may not support it.
             Err(BuildError::Source(error)) if !has_source_location(&error) => {
                 incremental_dir.delete_cache();
-                self.build_in(None, &mut activity)
+                self.build_library_in(sources, None)
             }
             result => result,
         }
     }
 
-    /// Compiles and links the program. Compiles incrementally in `incremental_dir`, if that folder
-    /// is given.
-    fn build_in(
+    fn build_library_in(
         &self,
+        sources: &Sources,
         incremental_dir: Option<&Path>,
-        activity: &mut Activity,
     ) -> Result<(), BuildError> {
         let failed = |error: io::Error| {
             let folder = self.staging_dir.display();
@@ -129,79 +146,66 @@ impl StagedBuild<'_> {
                 error,
             )
         };
+        // The sources stay in this folder, because the debug information refers to them.
         let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
-        self.write_sources(compile_dir).map_err(failed)?;
-        let (library, locks) = match &self.inputs.code {
-            Code::Sources(sources) => {
-                activity.at("compiling");
-                // Skip the lock search in a build for a debugger, because a debugged run uses the
-                // search results of the normal program.
-                let search =
-                    LockSearch::for_sources(sources).filter(|_| !self.builder.for_debugger);
-                self.compile(sources, incremental_dir, search.is_some())?;
-                let [compiled, library] = [compile_dir, self.staging_dir]
-                    .map(|dir| library_file(dir, &sources.manifest.crate_name));
-                std::fs::rename(compiled, &library).map_err(|error| {
-                    machine::fault(
-                        "cannot move the submission's compiled library into the build folder",
-                        error,
-                    )
-                })?;
-                (
-                    library,
-                    search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default(),
-                )
-            }
-            // Skip the search for locks, because the reference solutions use only the runtime's
-            // locks.
-            Code::Reference(library) => (library.clone(), Locks::default()),
-        };
-        activity.at("linking");
-        // Remove the submission's sources before linking. The linker can interpret a text file as a
-        // linker script, which could put anything into the program.
-        std::fs::remove_dir_all(compile_dir.join(SOURCE_DIR)).map_err(failed)?;
+        files::write_all(&compile_dir.join(SOURCE_DIR), &sources.files).map_err(failed)?;
+        // Skip the lock search in a build for a debugger, because a debugged run uses the search
+        // results of the normal program.
+        let search = LockSearch::for_sources(sources).filter(|_| !self.builder.for_debugger);
+        self.compile(sources, incremental_dir, search.is_some())?;
+        let [compiled, library] = [compile_dir, self.staging_dir]
+            .map(|dir| library_file(dir, &sources.manifest.crate_name));
+        std::fs::rename(compiled, library).map_err(|error| {
+            machine::fault(
+                "cannot move the submission's compiled library into the build folder",
+                error,
+            )
+        })?;
+        let locks = search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default();
         let locks_json = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
-        std::fs::write(self.staging_dir.join(LOCKS_FILE), locks_json).map_err(failed)?;
-        self.link(&library, ("node", &self.inputs.prebuilt.node))?;
-        self.write_sources(self.staging_dir).map_err(failed)?;
-        // Restore the sources in the incremental folder, because the debug information refers to
-        // the folder in which they were compiled.
-        Ok(incremental_dir.map_or(Ok(()), |dir| self.write_sources(dir)).map_err(failed)?)
+        Ok(std::fs::write(self.staging_dir.join(LOCKS_FILE), locks_json).map_err(failed)?)
     }
 
-    /// Links the submission's library with the judge's library `harness`. `node` is the path of the
-    /// program for which the submission's library was already compiled.
-    pub(super) fn link_with_judge(&self, node: &Path, harness: &Path) -> Result<(), BuildError> {
-        let mut activity = self.activity();
-        activity.waits("linking the submission with the test suites");
-        let sources = match &self.inputs.code {
-            Code::Sources(sources) => sources,
-            Code::Reference(library) => return self.link(library, ("harness", harness)),
-        };
-        // Copy the library, because the linker must not have access to the sources next to the
-        // original file.
-        let name = &sources.manifest.crate_name;
-        let (original, copy) = (
-            library_file(node.parent().unwrap_or(node), name),
-            library_file(self.staging_dir, name),
-        );
-        std::fs::copy(&original, &copy).map_err(|error| {
+    /// Links the submission's compiled `library` with `host`.
+    pub(super) fn link(&self, library: &Path, host: Host) -> Result<(), BuildError> {
+        let failed = |error: io::Error| {
             machine::fault(
                 "cannot copy the submission's compiled library into the build folder",
                 error,
             )
-        })?;
-        self.link(&copy, ("harness", harness))
+        };
+        let ProgramInputs { prebuilt, code, .. } = self.inputs;
+        let own_libraries = match code {
+            Code::Sources(sources) => {
+                // Copy the library, because the linker must not have access to the sources next to
+                // the original file. The linker can interpret a text file as a linker script, which
+                // could put anything into the program.
+                let copy = library_file(self.staging_dir, &sources.manifest.crate_name);
+                std::fs::copy(library, &copy).map_err(failed)?;
+                self.run_linker(&copy, host.library(prebuilt))?;
+                std::fs::remove_file(copy).map_err(failed)?;
+                vec![library.to_owned()]
+            }
+            Code::Reference(_) => {
+                self.run_linker(library, host.library(prebuilt))?;
+                prebuilt.single_process_solutions()
+            }
+        };
+        if host == Host::Judge {
+            self.find_statics(&own_libraries).map_err(|error| {
+                machine::fault("cannot search the submission for static variables", error)
+            })?;
+        }
+        Ok(())
     }
 
-    /// Writes the submission's sources to the source subfolder of `folder`.
-    fn write_sources(&self, folder: &Path) -> io::Result<()> {
-        let source = folder.join(SOURCE_DIR);
-        std::fs::create_dir(&source)?;
-        match &self.inputs.code {
-            Code::Sources(sources) => files::write_all(&source, &sources.files),
-            Code::Reference(_) => Ok(()),
+    /// Searches `libraries` for static variables, and writes the result to [`STATICS_FILE`].
+    fn find_statics(&self, libraries: &[PathBuf]) -> io::Result<()> {
+        let mut has_statics = false;
+        for library in libraries {
+            has_statics |= statics::may_define_variables(&std::fs::read(library)?);
         }
+        std::fs::write(self.staging_dir.join(STATICS_FILE), has_statics.to_string())
     }
 
     /// Compiles the submission's library. If `is_searched` is `true`, also emits LLVM IR, which the
@@ -279,7 +283,7 @@ impl StagedBuild<'_> {
     /// Links `library` into a program that calls the `main` function of the crate that runs the
     /// submission (`node` or `harness`). `name` is the name of that crate, and `host` is its
     /// library file.
-    fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), BuildError> {
+    fn run_linker(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), BuildError> {
         let main = format!(
             "fn main() -> std::process::ExitCode {{\n    \
              let submission: fn() -> contracts::Submission = submission::submission;\n    \
@@ -331,7 +335,7 @@ impl StagedBuild<'_> {
 }
 
 /// Returns whether the compile error points to a line in a source file.
-fn has_source_location(error: &CompileError) -> bool {
+pub(super) fn has_source_location(error: &CompileError) -> bool {
     matches!(
         error,
         CompileError::Errors(diagnosis) if !diagnosis.mistakes_in(Path::new("")).is_empty()

@@ -45,7 +45,7 @@ impl RustBuilder<'_> {
     pub fn check_style(&self, package: &Package) -> Result<style::Findings> {
         let refuse = |refusals: Vec<_>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refuse)?;
-        let prebuilt = self.artifacts.node_side()?;
+        let prebuilt = self.artifacts.libraries_to_compile()?;
         let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refuse)?;
         let io_fault = |error: io::Error| {
             machine::fault(

@@ -2,15 +2,13 @@
 //! does.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
-use grader_base::harness::{adopt_orphans, place};
 use protocol::test_setup::{TestOverrides, TestSetup};
 use protocol::{Catalogue, Limits, SuiteInfo, SuiteKind};
 
 use super::builder::RustBuilder;
-use super::rust::read_found_locks;
-use super::{changes, list, place_cached, with_exploration};
+use super::rust::{BuiltProgram, Host};
+use super::{Harness, changes};
 use crate::exit::{Result, Stop};
 use crate::lab::Labs;
 use crate::plan::limits::LimitRules;
@@ -18,12 +16,23 @@ use crate::plan::select::Selection;
 use crate::settings::Settings;
 
 impl RustBuilder<'_> {
-    /// Returns the setup of `cargo test` for the package that was built as the program `node`.
+    /// Returns the setup of `cargo test` for the package that was linked with `host` into
+    /// `program`.
     ///
     /// # Errors
     /// Returns a usage error if `settings` refer to a suite or a test that the judge does not have.
-    pub fn test_setup(&self, node: &Path, settings: &Settings) -> Result<TestSetup> {
-        let mut catalogue = self.catalogue_of(node)?;
+    pub fn test_setup(
+        &self,
+        program: &BuiltProgram,
+        host: Host,
+        settings: &Settings,
+    ) -> Result<TestSetup> {
+        let Harness { mut catalogue, may_share_state, .. } = match host {
+            Host::Node => self.isolated_harness(&program.path, program.locks.clone())?,
+            Host::Judge => self.linked_harness(program)?,
+        };
+        // A settings file may also refer to this suite.
+        catalogue.suites.push(style::suite::info(style::Rule::default_points));
         let mut adjustments = changes::apply(&mut catalogue, self.settings)?;
         let mut rules = LimitRules::new(Limits::default(), settings);
         rules.set_suite_time_limit(settings.suite_time_limit);
@@ -54,23 +63,12 @@ impl RustBuilder<'_> {
             suites,
             required_suites,
             unbuilt_suites,
-            locks: Some(read_found_locks(node)?),
+            locks: Some(program.locks.clone()),
+            shares_no_state: !may_share_state,
             clock: settings.clock,
             policy: settings.policy,
             isolation: settings.isolation,
         })
-    }
-
-    /// Returns all suites that a settings file may refer to, and marks the suites that the program
-    /// `node` implements.
-    fn catalogue_of(&self, node: &Path) -> Result<Catalogue> {
-        let Self { sandbox, interrupt, artifacts, .. } = self;
-        let (judge, node) = (place(artifacts.judge()?, sandbox)?, place_cached(node, sandbox)?);
-        adopt_orphans();
-        let catalogue = list::query_judge_and_node(judge.path(), node.path(), sandbox, interrupt)?;
-        let mut catalogue = with_exploration(catalogue);
-        catalogue.suites.push(style::suite::info(style::Rule::default_points));
-        Ok(catalogue)
     }
 }
 

@@ -64,9 +64,9 @@ pub struct IsolationArgs {
     ///
     /// `none` runs the test and all servers in one process, which is several times faster.
     ///
-    /// `auto` means `full` with -S, in CI, on the real clock, for shards and replays, and if points
-    /// are awarded. When you test your own code in the current folder, `auto` usually means `full`
-    /// for the first run of each test, and `none` for all other runs.
+    /// `auto` means `full` with -S, in CI, on the real clock, for shards, and if points are
+    /// awarded. When you test your own code in the current folder, `auto` usually means `none`. If
+    /// that code has a static variable, the first run of each test uses `full`.
     #[arg(long, env = "GRADER_ISOLATION", value_name = "auto|full|none", hide_env_values = true)]
     pub isolation: Option<protocol::Isolation>,
 }

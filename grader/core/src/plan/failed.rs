@@ -68,9 +68,11 @@ pub(super) fn plan_rerun(
     args.world.policy = args.world.policy.or(report.policy);
     let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
     // Reuse the earlier session's `--isolation` value only if it was `full`. The value `none` is
-    // not reused, because this session may award points.
-    let inherited = isolation
-        .filter(|mode| *mode == Isolation::Full && report.tests().any(|test| test.planned > 1));
+    // not reused, because this session may award points. With one run of each test, `auto` can also
+    // result in `full`, which must not slow down a session with more runs.
+    let adds_runs = args.count.is_some_and(|count| count.get() > 1)
+        && report.tests().all(|test| test.planned <= 1);
+    let inherited = isolation.filter(|mode| *mode == Isolation::Full && !adds_runs);
     args.world.isolation.isolation = args.world.isolation.isolation.or(inherited);
     let planned = report.tests().map(|test| test.planned).max().and_then(NonZeroU64::new);
     args.count = args.count.or(planned.map(Count));

@@ -10,7 +10,7 @@ use crate::settings::Settings;
 /// Resolves the `requested` isolation mode. `auto` stays `auto` if `is_own_code` is true and this
 /// is not a CI job. Otherwise `auto` becomes `full`. `is_own_code` means that the user is testing
 /// their own code.
-pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
+pub fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
     match requested {
         Isolation::Auto if !is_own_code || protocol::is_ci() => Isolation::Full,
         requested => requested,
@@ -19,7 +19,7 @@ pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
 
 /// Returns `true` if `source` is the user's own Rust package. This means that the user passed
 /// `--reference`, or specified no submission in the flags or the settings.
-pub(crate) fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
+pub fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
     let is_named = args.submission.is_some() || settings.submission.is_some();
     source.package().is_some() && (args.reference || !is_named)
 }

@@ -406,10 +406,7 @@ impl RunPlan {
             base,
             is_for_points,
         )?;
-        // Trusted code may run without isolation. The first run of each test is isolated anyway, so
-        // trusting the code only matters if there are further runs.
-        let has_more_runs = tests.count > 1 || tests.explore.is_some();
-        if is_own_code && has_more_runs && !is_for_points {
+        if is_own_code && !is_for_points {
             tests.environment.mark_trusted();
         }
         isolation::validate(tests.environment.isolation, &source)?;

@@ -25,7 +25,7 @@ pub fn tool_info() -> reports::Tool {
 /// Returns the report section that lists the sandbox protections for runs of `harness` on `clock`.
 pub fn harness_sandbox_info(harness: &Harness, clock: Clock) -> reports::Sandbox {
     let mut sandbox = sandbox_info(&harness.sandbox, harness.may_run_before_main());
-    sandbox.isolation = harness.isolation;
+    sandbox.isolation = harness.simulated_isolation();
     if clock == Clock::Real || !harness.can_do_without_clocks() {
         let clocks = Kind::Clocks.to_string();
         sandbox.protections.retain(|protection| protection.name != clocks);

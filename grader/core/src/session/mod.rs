@@ -85,6 +85,9 @@ pub struct Session {
     /// Whether each server runs in a separate process. `None` if this kind of submission offers no
     /// choice.
     pub isolation: Option<Isolation>,
+    /// Whether the servers may share state in one process. The isolation `auto` then isolates the
+    /// first run of each test.
+    pub may_share_state: bool,
     /// Verbosity of the logs.
     pub vlevel: u8,
     /// Tracks hanging runs, and decides which tests to stop running.
@@ -157,12 +160,12 @@ impl PlannedTest {
     }
 
     /// Returns the isolation mode for one run of this test. A test that spawns processes itself
-    /// always gets full isolation.
-    pub fn run_isolation(&self, isolation: Isolation, is_first: bool) -> Isolation {
+    /// always gets full isolation. See [`Isolation::for_run`] for `checks_sharing`.
+    pub fn run_isolation(&self, isolation: Isolation, checks_sharing: bool) -> Isolation {
         if self.allowance.processes {
             Isolation::Full
         } else {
-            isolation.for_run(is_first, self.clock)
+            isolation.for_run(checks_sharing, self.clock)
         }
     }
 
@@ -234,8 +237,8 @@ impl Session {
     /// Returns the isolation mode for the run with `seed` of the test with index `test`. Returns
     /// `None` if this kind of submission offers no choice.
     fn run_isolation(&self, test: usize, seed: u64) -> Option<Isolation> {
-        let is_first = self.is_first_run(test, seed);
-        self.isolation.map(|isolation| self.tests[test].run_isolation(isolation, is_first))
+        let checks_sharing = self.may_share_state && self.is_first_run(test, seed);
+        self.isolation.map(|isolation| self.tests[test].run_isolation(isolation, checks_sharing))
     }
 
     /// Returns the resource limits for the run with `seed` of the test with index `test`.

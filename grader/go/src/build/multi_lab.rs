@@ -274,6 +274,7 @@ fn merge_catalogues(parts: &[LabCatalogue], submission: &str) -> Catalogue {
         limits: std::collections::BTreeMap::new(),
         without_run: Vec::new(),
         explorers: parts.iter().find_map(|part| part.catalogue.explorers.clone()),
+        captures_state: false,
         protocol: PROTOCOL,
         submission: submission.to_owned(),
         suites,

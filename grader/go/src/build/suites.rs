@@ -69,6 +69,7 @@ pub(super) fn create_catalogue(
         limits: std::collections::BTreeMap::new(),
         without_run: Vec::new(),
         explorers: None,
+        captures_state: false,
         protocol: PROTOCOL,
         submission,
         suites,

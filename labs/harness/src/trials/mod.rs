@@ -173,7 +173,7 @@ impl Session<'_> {
         let mut has_undetermined_run = false;
         for number in 0..settings.count {
             let seed = first_seed.wrapping_add(number);
-            let settings = settings_for_run(settings, number);
+            let settings = settings_for_run(settings, number, self.setup);
             let result = self.run_when_machine_has_room(listed, seed, settings)?;
             report::print_log_and_comparison(&result, &name, settings, is_verbose);
             let to_failed = |reason: &str| {
@@ -254,9 +254,10 @@ impl Session<'_> {
 }
 
 /// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
-fn settings_for_run(settings: Settings, number: u64) -> Settings {
-    let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
-    Settings { isolation: settings.isolation.for_run(is_first, settings.clock), ..settings }
+fn settings_for_run(settings: Settings, number: u64, setup: &TestSetup) -> Settings {
+    let checks_sharing = number == 0 && !setup.shares_no_state;
+    let is_isolated = checks_sharing || protocol::is_ci() || judge::node_program().is_some();
+    Settings { isolation: settings.isolation.for_run(is_isolated, settings.clock), ..settings }
 }
 
 /// Returns whether the test of a failed run may be reported as ignored, because the machine's load

@@ -166,21 +166,25 @@ fn misspelled_test_filter_gets_a_suggestion() {
 }
 
 fn cargo_test_prints_a_replay_command_after_a_failure() {
-    let output = run_harness(&["--exact", "tiny/fails"], &[("LAB_SEED", "3")]);
+    let output = run_harness(&["--exact", "tiny/fails"], &[("LAB_SEED", "3"), ("CI", "")]);
     assert_eq!(output.status.code(), Some(101));
     let (out, _) = stdout_and_stderr(&output);
     for line in [
         "check failed: expected a leader, saw none (at step: 1. Look)\n",
         "run 1 of 1, seed 3, simulated clock: ",
         "replay: LAB_SEED=3 LAB_WAS=",
-        " LAB_CLOCK=sim LAB_POLICY=random:40 LAB_ISOLATION=full cargo test -- --exact \
+        " LAB_CLOCK=sim LAB_POLICY=random:40 LAB_ISOLATION=none cargo test -- --exact \
          'tiny/fails::TestTiny'\n",
     ] {
         assert!(out.contains(line), "{line} is not in {out}");
     }
     let mark = &out.split_once("LAB_WAS=").unwrap().1[..6];
     let replay = |test, was_variable| {
-        stdout_and_stderr(&run_harness(&["--exact", test], &[("LAB_SEED", "3"), was_variable])).1
+        stdout_and_stderr(&run_harness(
+            &["--exact", test],
+            &[("LAB_SEED", "3"), ("CI", ""), was_variable],
+        ))
+        .1
     };
     let same_run_stderr = replay("tiny/fails", ("LAB_WAS", mark));
     assert!(

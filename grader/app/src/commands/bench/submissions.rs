@@ -15,6 +15,7 @@ use tempfile::TempDir;
 use super::{Metrics, SEED, collect_metrics, measurement_error};
 use crate::build::artifacts::{Artifacts, BuildFor};
 use crate::build::builder::RustBuilder;
+use crate::build::rust::Host;
 use crate::build::sources::Sources;
 use crate::exit::{Result, SETUP, Stop};
 use crate::package::Package;
@@ -144,7 +145,7 @@ fn median_build_seconds(
             .map_err(|error| measurement_error("the compiler", error.to_string()))?;
         let package = Package::read(&folder.path().join("class/right-1")).map_err(Stop::usage)?;
         let start = Instant::now();
-        builder.build_programs(&package, protocol::Isolation::Full)?;
+        builder.prepare_package(&package, Host::Node)?.program(Host::Node)?;
         seconds.push(start.elapsed().as_secs_f64());
     }
     seconds.sort_by(f64::total_cmp);

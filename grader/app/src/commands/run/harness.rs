@@ -62,7 +62,8 @@ impl RunCommand<'_> {
                  full`\n",
             );
         }
-        let joined = build(Needs { isolation: Isolation::None, ..needs })?;
-        Ok(Harness { isolation: Some(Isolation::Auto), ..joined })
+        // With `none`, the suites are always built. With `auto`, they are then used.
+        build(Needs { isolation: Isolation::None, ..needs })?;
+        build(needs)
     }
 }

@@ -44,7 +44,7 @@ impl PackageSelection {
         };
         let mut packages = match scope {
             BuildScope::Node => vec![main_package, NODE, SHARED_FEATURES],
-            BuildScope::NodeAndJudge => vec![main_package, HARNESS],
+            BuildScope::NodeAndSuites | BuildScope::NodeAndJudge => vec![main_package, HARNESS],
         };
         let mut generated_manifest = None;
         // The reference solutions alone need none of the libraries that submissions may use.
@@ -77,17 +77,18 @@ pub(super) fn run(artifacts: &Artifacts<'_>, scope: BuildScope) -> Result<BuiltC
     let request = BuildRequest {
         description: &match scope {
             BuildScope::Node => "the runtime and network libraries".to_owned(),
-            BuildScope::NodeAndJudge => selection.description(),
+            BuildScope::NodeAndSuites | BuildScope::NodeAndJudge => selection.description(),
         },
         manifest: generated_manifest.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE)),
         packages,
+        only_libraries: scope == BuildScope::NodeAndSuites,
         features: selection.features.as_deref(),
         toolkit,
         toolchain: compiler.rustup_name,
         estimated_cpu_time: match scope {
             BuildScope::Node => NODE_BUILD_CPU_TIME,
-            BuildScope::NodeAndJudge if artifacts.has_node_side() => SUITES_BUILD_CPU_TIME,
-            BuildScope::NodeAndJudge => NODE_BUILD_CPU_TIME + SUITES_BUILD_CPU_TIME,
+            _ if artifacts.has_node_side() => SUITES_BUILD_CPU_TIME,
+            _ => NODE_BUILD_CPU_TIME + SUITES_BUILD_CPU_TIME,
         },
         advice: &|| {
             artifacts

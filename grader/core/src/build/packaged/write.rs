@@ -30,7 +30,8 @@ pub fn with_judge_and_crates(
         zip.start_file(entry_path(part), options)?;
         zip.write_all(contents)
     };
-    add(UNPACKED_JUDGE, &fs::read(&prebuilt.suites().judge)?)?;
+    let judge = prebuilt.judge().map_err(|stop| io::Error::other(stop.message))?;
+    add(UNPACKED_JUDGE, &fs::read(judge)?)?;
     let version = prebuilt.compiler.version().map_err(|stop| io::Error::other(stop.message))?;
     add(RUSTC_ENTRY, version.as_bytes())?;
     let mut index = BuildOutputs::default();
