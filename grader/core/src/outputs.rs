@@ -269,6 +269,11 @@ impl Outputs {
         }
     }
 
+    /// Returns whether [`write_interim`](Self::write_interim) has a file to write to.
+    pub fn wants_interim(&self) -> bool {
+        self.files.iter().any(|(_, writer)| writer.replaces())
+    }
+
     /// Writes a result that explains why no test was run. If the submission is not at fault, all
     /// report files are removed instead, so that a grading platform assigns no grade.
     ///

@@ -157,7 +157,7 @@ impl RunCommand<'_> {
         let write_interim = |report: &Report| {
             outputs.write_interim(&self.with_points(report.clone()), &plan.scoring);
         };
-        grading.interim = Some(&write_interim);
+        grading.interim = outputs.wants_interim().then_some(&write_interim);
         grading.part = part.as_ref();
         grading.progress = self.progress_mode();
         grading.delay_meter = timing.meter;
@@ -339,7 +339,8 @@ pub(super) fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
     let folder = base
         .toolkit()
         .map_or_else(|_| std::env::temp_dir().join("grader"), |toolkit| toolkit.cache_root());
-    let now = jiff::ZonedDateTime::now().strftime("%Y-%m-%d-%H%M%S").to_string();
+    // Use UTC, because finding the local time zone reads hundreds of directory entries.
+    let now = jiff::Timestamp::now().strftime("%Y-%m-%d-%H%M%S").to_string();
     let folder = folder.join("logs").join(format!("{now}-{}", std::process::id()));
     grader_base::cache::hold_until_exit(&folder);
     folder

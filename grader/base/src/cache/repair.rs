@@ -6,6 +6,7 @@
 //! file is ever reported, whichever command is running.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
@@ -36,7 +37,8 @@ static USED_FILES: LazyLock<Mutex<UsedFiles>> = LazyLock::new(Mutex::default);
 #[derive(Default)]
 struct UsedFiles {
     programs: Vec<Program>,
-    libraries: BTreeMap<PathBuf, Library>,
+    /// The key is a path. Strings are much faster to compare than paths with a long common prefix.
+    libraries: BTreeMap<OsString, Library>,
     /// Go's build cache, if a build has used that cache since the last check.
     go_cache: Option<PathBuf>,
     checked_go_steps: BTreeSet<PathBuf>,
@@ -98,14 +100,14 @@ pub fn track_program(file: &Path) -> Arc<()> {
 
 /// Notes that builds read `file`, which `grader` has unpacked into the cache.
 pub fn track_library(file: &Path) {
-    used_files().libraries.entry(file.to_owned()).or_default();
+    used_files().libraries.entry(file.into()).or_default();
 }
 
 /// Notes that builds read `file`, which is an output of cargo or a link to such an output. If the
 /// file is damaged, `rebuild_trigger` is removed with it.
 pub fn track_cargo_output(file: &Path, rebuild_trigger: Option<PathBuf>) {
     let library = Library { is_from_cargo: true, rebuild_trigger, checked: None };
-    used_files().libraries.insert(file.to_owned(), library);
+    used_files().libraries.insert(file.into(), library);
 }
 
 /// Notes that a build uses Go's build cache in `folder`.
@@ -140,6 +142,7 @@ impl UsedFiles {
     fn remove_damaged_libraries(&mut self) -> Vec<PathBuf> {
         let mut unusable = Vec::new();
         for (file, library) in &mut self.libraries {
+            let file = Path::new(file);
             let current = current_version(file);
             let is_checked = current.is_some() && current == library.checked;
             if is_checked || has_recorded_checksum(file, library.is_from_cargo) {
@@ -149,7 +152,7 @@ impl UsedFiles {
             if remove(file) {
                 library.rebuild_trigger.as_deref().map(remove);
             }
-            unusable.push(file.clone());
+            unusable.push(file.to_owned());
         }
         unusable
     }

@@ -19,6 +19,7 @@ use serde::de::DeserializeOwned;
 
 use crate::exit::{Defect, LISTING_FAILED, Result, Stop};
 use crate::machine;
+use crate::memo::Memo;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 
@@ -38,6 +39,9 @@ const LIMITS: Limits = Limits {
 
 /// Maximum size of a program's response, in bytes. A longer response is rejected.
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
+
+/// Name of the file that stores the catalogue of a program.
+const CATALOGUE_FILE: &str = "catalogue.json";
 
 /// The arguments that make a harness list its suites without running any submission code.
 const SUITES_ONLY_ARGS: &[&str] = &["list", "--json", "--suites-only"];
@@ -81,14 +85,24 @@ pub(super) fn query_judge_and_node(
 
 /// Returns the catalogue of `program`, which links a submission with the judge. The submission can
 /// change the response, just as it can forge the result of a run in the judge's process.
+///
+/// The response is stored next to `original`, the file in the cache of which `program` may be a
+/// copy. A query takes as long as several runs.
 pub(super) fn query_linked(
     program: &Path,
+    original: &Path,
     sandbox: &Sandbox,
     interrupt: &Interrupt,
 ) -> Result<Catalogue> {
+    let memo = Memo::new(original.with_file_name(CATALOGUE_FILE));
+    if let Some(catalogue) = memo.load() {
+        return Ok(catalogue);
+    }
     let catalogue: Catalogue =
         query(ProgramKind::Submission, program, &["list", "--json"], sandbox, interrupt)?;
-    Ok(Catalogue { submission: cut(&catalogue.submission), ..catalogue })
+    let catalogue = Catalogue { submission: cut(&catalogue.submission), ..catalogue };
+    memo.store(&catalogue, Vec::new(), vec![original.to_owned()]);
+    Ok(catalogue)
 }
 
 /// Returns the catalogue of `judge` alone, without querying a submission for the suites that it

@@ -389,7 +389,8 @@ impl RustBuilder<'_> {
         let Self { sandbox, interrupt, settings, .. } = self;
         let executable = place_cached(&linked.path, sandbox)?;
         adopt_orphans();
-        let mut catalogue = list::query_linked(executable.path(), sandbox, interrupt)?;
+        let mut catalogue =
+            list::query_linked(executable.path(), &linked.path, sandbox, interrupt)?;
         // Unsafe code and a course's additional libraries can share state in ways that the search
         // for statics does not find.
         let may_share_state = std::mem::take(&mut catalogue.captures_state)

@@ -220,8 +220,9 @@ impl Prebuilt {
 
     /// Returns the libraries of the reference solutions whose servers can share a process.
     pub(super) fn single_process_solutions(&self) -> Vec<PathBuf> {
-        let mut solutions = self.lock.dependencies_of(REFERENCE, &self.outputs);
-        solutions.retain(|package, _| ![CONTRACTS, MAPREDUCE].contains(&package.as_str()));
+        // Each feature of the package adds the solution of the same name.
+        let (features, mut solutions) = self.inputs_of(REFERENCE).unwrap_or_default();
+        solutions.retain(|package, _| features.contains(package) && package != MAPREDUCE);
         solutions.into_values().map(|library| library.file).chain(self.reference.clone()).collect()
     }
 

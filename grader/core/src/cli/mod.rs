@@ -111,11 +111,16 @@ pub fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Cli, clap::Error>
 where
     W: Into<OsString> + Clone,
 {
-    let mut command = help::command_with_grouped_help();
     let words: Result<Vec<_>, _> =
         words.into_iter().map(|w| go_test_flags::translate(w.into())).collect();
-    let words = words.map_err(|reason| command.error(ErrorKind::ArgumentConflict, reason))?;
-    let mut matches = command.try_get_matches_from_mut(words)?;
+    let words = words.map_err(|reason| {
+        help::command_with_grouped_help().error(ErrorKind::ArgumentConflict, reason)
+    })?;
+    // Arranging the help takes ten times as long as parsing, so do it only to print a message.
+    let mut command = Cli::command();
+    let mut matches = command
+        .try_get_matches_from_mut(&words)
+        .or_else(|_| help::command_with_grouped_help().try_get_matches_from(&words))?;
     let typed = CommandLineParts::from_matches(&command, &matches);
     let (_, sub_matches) = matches.subcommand().expect("a command is required");
     let sub_matches = sub_matches.clone();
