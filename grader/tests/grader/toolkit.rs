@@ -216,7 +216,8 @@ pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
         &manifest_text("node", contracts),
         &with_protocol_version(NODE_SOURCE),
     );
-    let judge = "[dependencies]\ncontracts = { path = '../contracts' }\nnode = { path = '../node' }\n\
+    let judge = "[dependencies]\ncontracts = { path = '../contracts' }\n\
+                 node = { path = '../node' }\n\
                  [[bin]]\nname = 'judge'\npath = 'src/main.rs'";
     write_package(
         &toolkit.join("harness"),

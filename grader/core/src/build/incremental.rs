@@ -27,8 +27,8 @@ const LOCK_FILE: &str = "lock";
 const ADDRESS_DEPENDENT_CRATE: &str = "hashbrown";
 
 impl RustBuilder<'_> {
-    /// Returns whether a library that was compiled incrementally from `sources` may be used. A build
-    /// for a grade includes all labs, and never uses such a library.
+    /// Returns whether a library that was compiled incrementally from `sources` may be used. A
+    /// build for a grade includes all labs, and never uses such a library.
     pub(super) fn accepts_incremental(&self, sources: &Sources) -> bool {
         // Incremental builds could change the order of hash maps that depend on code addresses. A
         // course's additional libraries may also contain such maps.
@@ -45,7 +45,7 @@ impl RustBuilder<'_> {
 
     /// Returns the folder for compiling `package` incrementally against `libraries`, or `None` if
     /// the package must be compiled from scratch. Only the package that the user is working on is
-    /// compiled incrementally.
+    /// compiled incrementally. Check [`accepts_incremental`](Self::accepts_incremental) first.
     pub(super) fn incremental_folder(
         &self,
         package: &Package,
@@ -57,7 +57,7 @@ impl RustBuilder<'_> {
         // Incremental compilation does not help if the code is searched for locks. The search needs
         // a single codegen unit, which every edit would invalidate.
         let is_faster = || !self.for_debugger && LockSearch::for_sources(sources).is_none();
-        (is_users_package && self.accepts_incremental(sources) && is_faster()).then(|| {
+        (is_users_package && is_faster()).then(|| {
             let hash = Sha256::new_with_prefix(format!(
                 "{:?}",
                 (&package.path, libraries, self.sandbox.mode().to_string())

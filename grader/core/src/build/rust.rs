@@ -150,13 +150,17 @@ impl SubmissionBuild<'_> {
             return self.build_with(&key, None, host);
         };
         let incremental_key = key.clone().chain_update(INCREMENTAL_DIR);
-        let folder = builder.incremental_folder(package, sources, &inputs.prebuilt.library_folder);
         let is_cached = |key: &Sha256| self.library_entry(key).is_dir();
-        let is_incremental = builder.accepts_incremental(sources)
-            && !is_cached(&key)
-            && (folder.is_some() || is_cached(&incremental_key));
-        if !is_incremental {
+        if is_cached(&key) || !builder.accepts_incremental(sources) {
             return self.build_with(&key, None, host);
+        }
+        // Choose the folder only for a build, because the choice needs a scan of all sources.
+        let mut folder = None;
+        if !is_cached(&incremental_key) {
+            folder = builder.incremental_folder(package, sources, &inputs.prebuilt.library_folder);
+            if folder.is_none() {
+                return self.build_with(&key, None, host);
+            }
         }
         match self.build_with(&incremental_key, folder.as_deref(), host) {
             // The library was compiled, so the linker has failed. The incremental cache may have

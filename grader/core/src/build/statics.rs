@@ -1,9 +1,9 @@
 //! Searches a compiled library for static variables, which all servers in one process share.
 //!
 //! The compiler puts each static and each thread-local into a section of its own. That section is
-//! writable if the variable is mutable or has interior mutability. The search reads only the section
-//! headers of the library's object files, so it also works after an incremental build, which emits
-//! no LLVM IR.
+//! writable if the variable is mutable or has interior mutability. The search reads only the
+//! section headers of the library's object files, so it also works after an incremental build,
+//! which emits no LLVM IR.
 
 /// The first bytes of an `.rlib` file, which is an `ar` archive.
 const ARCHIVE_MAGIC: &[u8] = b"!<arch>\n";
@@ -20,8 +20,8 @@ const LOADER_SECTIONS: [&str; 2] = [".data.rel.ro", ".data.DW.ref."];
 /// The mangled name of the static that each call of a `tracing` macro defines.
 const TRACING_CALL_SITE: &str = "10___CALLSITE";
 
-/// Returns whether `library`, the contents of an `.rlib` file, may define a variable. Returns `true`
-/// if the file has an unknown format.
+/// Returns whether `library`, the contents of an `.rlib` file, may define a variable. Returns
+/// `true` if the file has an unknown format.
 pub(super) fn may_define_variables(library: &[u8]) -> bool {
     let is_variable = |section: &String| {
         !LOADER_SECTIONS.iter().any(|prefix| section.starts_with(prefix))

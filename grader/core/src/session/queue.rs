@@ -81,8 +81,9 @@ impl Queue {
         // Once a test has hung, `TestByTest` no longer starts with one run of every test. It
         // finishes each test before it starts the next. The first runs of other tests might hang
         // too, and use up the time that passing tests need to earn their points.
-        let has_hung_test = (0..next.len())
-            .any(|test| matches!(priority(test), Priority::Hanging | Priority::Skip));
+        let has_hung_test = order == RunOrder::TestByTest
+            && (0..next.len())
+                .any(|test| matches!(priority(test), Priority::Hanging | Priority::Skip));
         let round = |test: usize| match order {
             RunOrder::RoundRobin => next[test],
             RunOrder::Sequential => self.start,
