@@ -114,8 +114,9 @@ fn first_runs_are_isolated_only_if_the_submission_defines_a_variable() {
 fn own_code_without_statics_needs_neither_a_node_nor_a_separate_judge() {
     let dir = dir_with_unbuilt_toolkit("s");
     write_submission(&dir.path("mine"), "mine", &lib_source("bad"));
+    let target = dir.path("target");
     let count = |name: &str| {
-        let entries = Walk::new(&dir.path("target"), Links::Refused).flatten();
+        let entries = Walk::new(&target, Links::Refused).flatten();
         entries.filter(|entry| entry.kind.is_file() && entry.name() == name).count()
     };
     for (command, code) in [
