@@ -132,13 +132,13 @@ impl RustBuilder<'_> {
 impl SubmissionBuild<'_> {
     /// Returns the program that links the submission with `host`. Builds it unless it is cached.
     pub fn program(&self, host: Host) -> Result<BuiltProgram> {
-        let to_stop = |error: CompileError| match self.package {
-            Some(package) => submission_build_error(package, &error),
-            None => {
-                let (reason, details) = error.summary_and_errors();
-                let problem = "cannot link the toolkit's reference solutions into an executable";
-                machine::fault(problem, reason).with_details(details)
+        let to_stop = |error: CompileError| {
+            if let Some(package) = self.package {
+                return submission_build_error(package, &error);
             }
+            let (reason, details) = error.summary_and_errors();
+            let problem = "cannot link the toolkit's reference solutions into an executable";
+            machine::fault(problem, reason).with_details(details)
         };
         self.build(host).map_err(|failure| failure.into_stop(to_stop))
     }
