@@ -188,7 +188,7 @@ impl Session<'_> {
         let runner = TestRunner { program, listed, setup, live_log: false, cancel };
         let run = |number| {
             let run = RunId { number, seed: first_seed.wrapping_add(number) };
-            let settings = settings_for_run(settings, number);
+            let settings = settings_for_run(settings, number, setup);
             Ok((run, settings, self.run_when_machine_has_room(runner, run.seed, settings)?))
         };
         let threads = self.max_parallel_runs(Load::of(settings.clock, listed.suite.effort));
@@ -299,9 +299,10 @@ impl Session<'_> {
 }
 
 /// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
-fn settings_for_run(settings: Settings, number: u64) -> Settings {
-    let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
-    Settings { isolation: settings.isolation.for_run(is_first, settings.clock), ..settings }
+fn settings_for_run(settings: Settings, number: u64, setup: &TestSetup) -> Settings {
+    let checks_sharing = number == 0 && !setup.shares_no_state;
+    let is_isolated = checks_sharing || protocol::is_ci() || judge::node_program().is_some();
+    Settings { isolation: settings.isolation.for_run(is_isolated, settings.clock), ..settings }
 }
 
 /// Returns whether the test of a failed run may be reported as ignored, because the machine's load
