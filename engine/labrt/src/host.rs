@@ -85,6 +85,14 @@ pub fn run_frozen<T>(work: impl FnOnce() -> T) -> T {
     }
 }
 
+/// Runs `call`, which makes one blocking system call while the host is [frozen](run_frozen). The
+/// system call fails with `EINTR` after at most a few dozen milliseconds, and possibly at once.
+///
+/// Returns `None` without running `call` if this thread is not running a simulation.
+pub fn call_briefly<T>(call: impl FnOnce() -> T) -> Option<T> {
+    context::current_sim().map(|sim| sim.slow_call().run(call))
+}
+
 /// Advances the clock by `time`, the length of a guest's time slice. `worked` is the part of `time`
 /// during which the guest's threads were running and not waiting.
 ///

@@ -38,11 +38,10 @@ struct Connection {
 
 impl Connection {
     fn send_report(&mut self, report: Report) -> Result<(), FrameError> {
-        let ticket = self.ticket;
-        match self.pipes.send(&Report { ticket, ..report }) {
-            Err(FrameError::TooLong(bytes)) => {
-                self.pipes.send(&Report { ticket, ..verdict::oversize_failure_report(bytes) })
-            }
+        let (ticket, has_printed) = (self.ticket, labrt::printing::has_printed());
+        let mut send = |report| self.pipes.send(&Report { ticket, has_printed, ..report });
+        match send(report) {
+            Err(FrameError::TooLong(bytes)) => send(verdict::oversize_failure_report(bytes)),
             result => result,
         }
     }
@@ -83,7 +82,13 @@ impl JudgeLink {
             let diagnostics = steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue));
             events.splice(..0, diagnostics.chain(stalls.into_iter().map(Output::Stall)));
         }
-        self.lock_connection().send_report(Report { now, wakes, waited, ticket: 0, events })
+        self.lock_connection().send_report(Report {
+            now,
+            wakes,
+            waited,
+            events,
+            ..Report::default()
+        })
     }
 
     fn next_turn(&mut self, pause: Pause) -> Result<Turn, FrameError> {

@@ -280,6 +280,7 @@ impl Visit for Line {
 /// Writes one line directly to the stderr file descriptor. `std::io::stderr` is not used, because
 /// another lab thread may hold its lock.
 fn write_line(prefix: &str, text: &str) {
+    labrt::printing::note_output();
     let mut parts = [prefix, text, "\n"].map(|part| IoSlice::new(part.as_bytes()));
     let mut rest = &mut parts[..];
     while !rest.is_empty() {

@@ -52,10 +52,24 @@ impl OutputReader {
     pub(crate) fn new(reports: Pipe, printed: Printed, watcher: Option<StuckNodeWatcher>) -> Self {
         Self { reports, bytes_since_report: 0, printed: Some(printed), watcher }
     }
+
+    /// Reads from the pipe of the reports without watching the node, which saves a system call in
+    /// each turn. A node's report says when the node has started to print.
+    ///
+    /// Returns `None` if the node must be watched, because it prints, is slow, or has exited.
+    fn read_unwatched(&mut self, buffer: &mut [u8]) -> Option<usize> {
+        if self.watcher.is_none() || !self.printed.as_ref()?.is_empty() {
+            return None;
+        }
+        labrt::host::call_briefly(|| self.reports.read(buffer))?.ok().filter(|&bytes| bytes > 0)
+    }
 }
 
 impl Read for OutputReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if let Some(bytes) = self.read_unwatched(buffer) {
+            return Ok(bytes);
+        }
         // The time of the next check for a stuck node. `None` until the first check is scheduled.
         let mut next_check = None;
         while let Some(printed) = &self.printed {
@@ -108,6 +122,11 @@ impl Printed {
     /// Wraps the read end of a node's output pipe. `pipe` must be in non-blocking mode.
     pub fn new(pipe: File) -> Self {
         Self { pipe: Arc::new(pipe), total_bytes: Arc::default(), path_prefix: None }
+    }
+
+    /// Returns whether no text of the node has been forwarded yet.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.total_bytes.load(Ordering::Relaxed) == 0
     }
 
     /// Makes printed paths inside `folder` relative, because `folder` is a temporary copy that is

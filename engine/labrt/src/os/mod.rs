@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`supervisor`] | detects endless loops and blocking outside labrt, from a second OS thread |
 //! | [`guest`] | detects the same problems in a guest simulation, from another process |
+//! | [`slow_call`] | interrupts a system call of a simulation that takes long |
 //! | `clocks` | disables direct access to the system's clocks |
 //! | `cpu_time` | measures the CPU time of threads and processes |
 //! | `memory` | prepares stacks and the heap once, for use by many forks |
@@ -30,6 +31,7 @@ mod interpose;
 pub(crate) mod memory;
 pub(crate) mod overflow;
 mod signals;
+pub(crate) mod slow_call;
 pub(crate) mod source_paths;
 pub(crate) mod supervisor;
 pub mod symbols;
@@ -67,6 +69,7 @@ pub fn exit_by(signal: i32) -> ! {
 /// Writes `text` to stderr with a single system call. It uses `writev` instead of `write`, so that
 /// the text is not reported as [printed](crate::printing) by the submission.
 pub(crate) fn write_stderr(text: &str) {
+    crate::printing::note_output();
     let bytes = libc::iovec { iov_base: text.as_ptr().cast_mut().cast(), iov_len: text.len() };
     // SAFETY: the pointer and the length describe a valid slice. Errors are ignored, because they
     // cannot be reported anywhere else.

@@ -14,7 +14,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Mutex, Once, PoisonError};
 use std::time::Duration;
 
-use super::{Frames, cpu_time, overflow, signals, worker};
+use super::{Frames, cpu_time, overflow, signals, slow_call, worker};
 use crate::sim::Progress;
 use crate::verdict::{RuntimeFailure, VerdictKind};
 use crate::{context, foreign_thread};
@@ -115,6 +115,10 @@ impl<T> SimThread<T> {
                 SKIP_BACKTRACE.store(true, Ordering::Release);
                 interrupt(self.thread);
                 return Err(foreign_call_failure(frames));
+            }
+            if progress.slow_call.begin_interruption() {
+                // SAFETY: the simulation's thread never exits, so its ID is valid.
+                unsafe { libc::pthread_kill(self.thread.0, slow_call::SIGNAL) };
             }
             let Some(cpu_used) = thread_cpu_time(self.thread) else { continue };
             if progress.steps() != steps || progress.is_suspended() || is_debugged {

@@ -59,6 +59,7 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::group::Group;
 use crate::guest::Host;
+use crate::os::slow_call::SlowCall;
 use crate::os::{self, Frames};
 use crate::time::to_nanos;
 use crate::trace::{self, Kind, Recorder};
@@ -89,6 +90,7 @@ pub(crate) struct Progress {
     /// Whether the simulation is intentionally suspended, for example while it waits for another
     /// process.
     is_suspended: AtomicBool,
+    pub(crate) slow_call: SlowCall,
 }
 
 impl Progress {
@@ -171,6 +173,10 @@ impl Sim {
         self.id
     }
 
+    pub(crate) fn slow_call(&self) -> &SlowCall {
+        &self.progress.slow_call
+    }
+
     /// Returns `true` if a lab thread is running, and `false` if the scheduler is running.
     #[inline]
     pub(crate) fn is_in_task(&self) -> bool {
@@ -227,6 +233,13 @@ impl Sim {
         };
         self.wait_while_paused();
         previous
+    }
+
+    /// Sets the group that the running thread passes on to new threads, and returns the previous
+    /// group.
+    pub(crate) fn replace_group(&self, group: Option<Group>) -> Option<Group> {
+        let core = &mut *self.core.borrow_mut();
+        std::mem::replace(&mut core.tasks.get_mut(core.current_slot).group, group)
     }
 
     /// Sets the high-level call, such as an RPC, that the running thread is executing. Returns the

@@ -210,7 +210,12 @@ impl Node {
 
     fn exchange(&self, turn: Turn) -> Result<Report, FrameError> {
         let Connection::Lockstep(turns) = &self.connection else { return Err(FrameError::Closed) };
-        lock(turns).exchange(turn)
+        let report = lock(turns).exchange(turn)?;
+        // After the first printed text, the reader of the reports forwards all further text.
+        if report.has_printed && self.printed.is_empty() {
+            self.printed.forward_to_log();
+        }
+        Ok(report)
     }
 
     /// Returns the state of the node's threads, or an empty list if the node cannot report it. Call

@@ -205,7 +205,7 @@ mod tests {
 
     fn report(sizes: &[usize]) -> Report {
         let events = sizes.iter().map(|size| Output::Save(vec![7; *size])).collect();
-        Report { now: 1, wakes: Some(2), waited: 0, ticket: 7, events }
+        Report { now: 1, wakes: Some(2), waited: 0, ticket: 7, has_printed: true, events }
     }
 
     #[test]

@@ -53,6 +53,9 @@ pub struct Report {
     pub waited: u64,
     /// The `ticket` number, echoed from the `Turn`.
     pub ticket: u32,
+    /// Whether the node has printed anything since its start. Until then, the judge does not need
+    /// to check for printed text in each turn.
+    pub has_printed: bool,
     /// The outputs that the node produced during the turn, in order.
     pub events: Vec<Output>,
 }

@@ -297,7 +297,9 @@ impl StagedBuild<'_> {
         let allocator = if self.may_have_own_allocator() {
             String::new()
         } else {
-            format!("#[global_allocator]\nstatic ALLOCATOR: {name}::Allocator = {name}::Allocator;\n")
+            format!(
+                "#[global_allocator]\nstatic ALLOCATOR: {name}::Allocator = {name}::Allocator;\n"
+            )
         };
         let main = format!(
             "{allocator}fn main() -> std::process::ExitCode {{\n    \

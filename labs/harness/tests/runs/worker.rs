@@ -89,7 +89,9 @@ fn spawn_and_join(count: usize, work: fn()) {
         })
     };
     let threads: Vec<_> = (0..count).map(spawn).collect();
-    threads.into_iter().for_each(|thread| thread.join().unwrap());
+    for thread in threads {
+        thread.join().unwrap();
+    }
 }
 
 /// A fixture test that makes one of the [`LASTING_CHANGES`]. The verbosity selects the change.

@@ -5,10 +5,12 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use labapi::Env;
+use labkit::bookkeeping::Lock;
 use labkit::cluster::{ClusterEvent, Incarnation, Servers, StartContext};
 use labkit::{Context, Result};
 use labrpc::{ClientEnd, Server};
 use labrt::channel;
+use labrt::group::Group;
 use labrt::stall;
 use labrt::thread::JoinHandle;
 use labrt::time::Duration;
@@ -39,6 +41,7 @@ pub struct Setup {
     pub demands: Demands,
     /// Whether to track situations, which are sequences of three events at one server. An
     /// exploration uses them to measure coverage. `Cluster::next` also needs this tracking.
+    /// Such a cluster also tracks [the threads of its servers](Cluster::threads).
     pub situations: bool,
     /// The rule for when state machines take snapshots, or `None` if they take no snapshots.
     pub compaction: Option<Compaction>,
@@ -97,6 +100,9 @@ pub struct Rafts {
     /// For each server, the rule for when its state machine takes snapshots. `None` disables
     /// snapshots.
     compactions: Vec<Option<Compaction>>,
+    /// The threads of each server's latest incarnation in this process. `None` if the threads are
+    /// not tracked, which makes a run faster.
+    pub(super) thread_groups: Option<Lock<Vec<Group>>>,
 }
 
 impl Servers for Rafts {
@@ -108,7 +114,7 @@ impl Servers for Rafts {
     ) -> Result<(RaftInstance, Server)> {
         let cluster = Cluster(cluster.clone());
         match cluster.lab().compactions[start.life.server] {
-            None => cluster.start_incarnation(start, |config| cluster.make_instance(config)),
+            None => cluster.start_incarnation(start, |config| cluster.make_tracked(config)),
             Some(compaction) => cluster.start_compacting(start, compaction),
         }
     }
@@ -176,6 +182,8 @@ impl Cluster {
             observers,
             slow_call_severity: setup.demands.at_once,
             compactions,
+            thread_groups: (setup.situations && labrt::world::clock() == labrt::Clock::Sim)
+                .then(|| Lock::new(vec![Group::new(); setup.servers])),
         };
         labkit::Cluster::new(ctx, setup.servers, rafts).map(Self)
     }

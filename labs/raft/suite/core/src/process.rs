@@ -9,7 +9,7 @@ use labrt::group::Group;
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::waits::Thread;
-use raft_api::{Process, ServerId};
+use raft_api::{Config, Process, RaftInstance, ServerId};
 
 use super::Cluster;
 
@@ -69,10 +69,22 @@ impl Cluster {
         self.ctx().record_check(PropertyCheck::new(SLOW_APPLY_PROPERTY, 1, not_observed));
     }
 
-    /// Returns a handle to the threads of each server. Returns `None` unless every server is
-    /// running in a separate process.
+    /// Creates a Raft instance, and tracks its threads if the cluster does that.
+    pub(super) fn make_tracked(&self, config: Config) -> Option<RaftInstance> {
+        let Some(groups) = &self.lab().thread_groups else { return self.make_instance(config) };
+        let group = Group::new();
+        groups.lock()[config.me] = group.clone();
+        group.add_spawned_by(|| self.make_instance(config))
+    }
+
+    /// Returns a handle to the threads of each server. Returns `None` if a server runs in this
+    /// process, and its threads are not tracked.
     pub fn threads(&self) -> Option<Vec<Threads>> {
-        self.servers().map(|server| self.process(server).map(Threads::There)).collect()
+        let groups = self.lab().thread_groups.as_ref();
+        let here =
+            |server: ServerId| groups.map(|groups| Threads::Here(groups.lock()[server].clone()));
+        let threads = |server| self.process(server).map(Threads::There).or_else(|| here(server));
+        self.servers().map(threads).collect()
     }
 
     fn process(&self, server: ServerId) -> Option<Arc<dyn Process>> {
