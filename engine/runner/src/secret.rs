@@ -1,12 +1,11 @@
 //! Generates nonces and seeds from the operating system's random source.
 
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 
 /// Returns an unguessable nonce of 32 hexadecimal digits.
 ///
 /// # Errors
-/// Fails if the system's random device cannot be read.
+/// Fails if the system's random source fails.
 pub fn nonce() -> io::Result<String> {
     Ok(format!("{:032x}", u128::from_be_bytes(random_bytes()?)))
 }
@@ -14,7 +13,7 @@ pub fn nonce() -> io::Result<String> {
 /// Returns a new random seed.
 ///
 /// # Errors
-/// Fails if the system's random device cannot be read.
+/// Fails if the system's random source fails.
 pub fn seed() -> io::Result<u64> {
     random_bytes().map(u64::from_le_bytes)
 }
@@ -23,7 +22,7 @@ pub fn seed() -> io::Result<u64> {
 /// `LAB_TEST_SEED` is set. The toolkit's own tests set that variable, to be repeatable.
 ///
 /// # Errors
-/// Fails if the variable is not a number, or if the system's random device cannot be read.
+/// Fails if the variable is not a number, or if the system's random source fails.
 pub fn default_seed() -> io::Result<u64> {
     let Some(value) = std::env::var_os("LAB_TEST_SEED") else { return seed() };
     let number = value.to_str().and_then(|text| text.parse().ok());
@@ -32,6 +31,6 @@ pub fn default_seed() -> io::Result<u64> {
 
 fn random_bytes<const N: usize>() -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
-    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    getrandom::fill(&mut bytes).map_err(io::Error::other)?;
     Ok(bytes)
 }

@@ -19,6 +19,10 @@ pub enum Message<J, R> {
     Quiet,
 }
 
+/// Time for which messages are collected before they are handled. Handling a batch is several times
+/// cheaper than waking up for each message, when the code is no longer in the CPU's caches.
+const BATCH_TIME: Duration = Duration::from_millis(20);
+
 /// Runs jobs on `workers` threads. Each thread calls `take` until it returns `None`, and calls
 /// `work` on each job. The messages that `work` sends are passed to `on_message` on the calling
 /// thread. Workers block when `backlog` messages are queued.
@@ -29,6 +33,7 @@ pub fn run<J: Send, R: Send>(
     work: impl Fn(J, &dyn Fn(Message<J, R>)) + Sync,
     mut on_message: impl FnMut(Message<J, R>),
 ) {
+    let caller = &thread::current();
     thread::scope(|scope| {
         // Create the channel inside the scope. If `on_message` panics, the receiver is then
         // dropped, and no worker stays blocked on sending.
@@ -36,15 +41,28 @@ pub fn run<J: Send, R: Send>(
         for _ in 0..workers {
             let (sender, take, work) = (sender.clone(), &take, &work);
             scope.spawn(move || {
+                let send = |message| {
+                    if sender.len() >= backlog / 2 {
+                        caller.unpark();
+                    }
+                    drop(sender.send(message));
+                };
                 while let Some(job) = take() {
-                    work(job, &|message| drop(sender.send(message)));
+                    work(job, &send);
                 }
+                drop(sender);
+                caller.unpark();
             });
         }
         drop(sender);
         loop {
             match messages.recv_timeout(Duration::from_millis(500)) {
-                Ok(message) => on_message(message),
+                Ok(message) => {
+                    on_message(message);
+                    if messages.is_empty() {
+                        thread::park_timeout(BATCH_TIME);
+                    }
+                }
                 Err(RecvTimeoutError::Timeout) => on_message(Message::Quiet),
                 Err(RecvTimeoutError::Disconnected) => break,
             }

@@ -184,8 +184,8 @@ impl Harness {
     /// Returns the test with the full ID `id` (`suite/test`), together with its suite.
     fn find_test(self, id: &str) -> Option<(&'static Suite, &'static labkit::Test)> {
         let (suite, test) = id.split_once('/')?;
-        self.tests()
-            .find(|(known_suite, known_test)| known_suite.id == suite && known_test.id == test)
+        let mut suites = self.suites().filter(|known| known.id == suite);
+        suites.find_map(|suite| Some((suite, suite.tests.iter().find(|known| known.id == test)?)))
     }
 
     /// Returns all tests in order, each with its suite.
