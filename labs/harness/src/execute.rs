@@ -11,6 +11,7 @@ use labrt::host;
 use labrt::trace;
 use labrt::world::{self, Config, Outcome};
 use nix::sys::resource::{UsageWho, getrusage};
+use nix::sys::time::TimeValLike;
 use node::program::NODE;
 use protocol::trace::TraceEvent;
 use protocol::{Clock, Failure, FailureKind, Limits, Policy, Record, Request};
@@ -244,12 +245,11 @@ pub(crate) fn run_in_world(
 /// Returns the CPU time in seconds of this process and of the child processes that it has waited
 /// for.
 pub(crate) fn cpu_s() -> f64 {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    let own_cpu_s = time.tv_sec as f64 + time.tv_nsec as f64 / 1e9;
     // `getrusage` does not fail for an existing process, so the default of 0 is only a formality.
-    let children_cpu_s = getrusage(UsageWho::RUSAGE_CHILDREN).map_or(0.0, |usage| {
-        let times = [usage.user_time(), usage.system_time()];
-        times.iter().map(|time| time.tv_sec() as f64 + time.tv_usec() as f64 / 1e6).sum()
-    });
-    own_cpu_s + children_cpu_s
+    let cpu_s = |who| {
+        getrusage(who).map_or(0.0, |usage| {
+            (usage.user_time() + usage.system_time()).num_microseconds() as f64 / 1e6
+        })
+    };
+    cpu_s(UsageWho::RUSAGE_SELF) + cpu_s(UsageWho::RUSAGE_CHILDREN)
 }

@@ -117,20 +117,38 @@ impl Arena {
         self.is_active.get() && block.addr().wrapping_sub(self.start.get()) < ARENA_BYTES
     }
 
-    /// Returns a block for `layout`, or `None` if the block must come from the system.
+    /// Takes a block for `layout` from its free list. The size must not exceed `MAX_BLOCK_BYTES`.
     #[inline]
+    fn reuse_block(&self, layout: Layout) -> Option<*mut u8> {
+        let list = &self.free_lists[size_class(layout.size()).0];
+        let block = ptr::with_exposed_provenance_mut::<usize>(list.get());
+        let is_aligned = layout.align() <= UNIT_BYTES || list.get() & (layout.align() - 1) == 0;
+        (self.is_active.get() && !block.is_null() && is_aligned).then(|| {
+            // SAFETY: A free block is aligned, and begins with the address of the next free block.
+            list.set(unsafe { block.read() });
+            block.cast()
+        })
+    }
+
+    /// Returns a block from this arena or from the system.
+    ///
+    /// # Safety
+    /// The size of `layout` must not be 0.
+    #[inline(never)]
+    unsafe fn allocate(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: The caller guarantees that the size is not 0.
+        self.take_block(layout).unwrap_or_else(|| unsafe { self.system().alloc(layout) })
+    }
+
+    /// Returns a block for `layout`, or `None` if the block must come from the system.
     fn take_block(&self, layout: Layout) -> Option<*mut u8> {
         if !self.is_active.get() || layout.size() > MAX_BLOCK_BYTES {
             return None;
         }
-        let (class, bytes) = size_class(layout.size());
-        let (list, align_mask) = (&self.free_lists[class], layout.align().wrapping_sub(1));
-        if list.get() != 0 && list.get() & align_mask == 0 {
-            let block = ptr::with_exposed_provenance_mut::<usize>(list.get());
-            // SAFETY: A free block is aligned, and begins with the address of the next free block.
-            list.set(unsafe { block.read() });
-            return Some(block.cast());
+        if let Some(block) = self.reuse_block(layout) {
+            return Some(block);
         }
+        let (bytes, align_mask) = (size_class(layout.size()).1, layout.align() - 1);
         let address = self.next.get().checked_add(align_mask)? & !align_mask;
         if address.wrapping_sub(self.start.get()) > ARENA_BYTES.wrapping_sub(bytes) {
             return None;
@@ -159,9 +177,13 @@ pub struct Allocator;
 // whether the block belongs to an arena or to the system.
 unsafe impl GlobalAlloc for Allocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: The caller guarantees that the layout is valid for an allocation.
-        let from_system = |arena: &Arena| unsafe { arena.system().alloc(layout) };
-        ARENA.with(|arena| arena.take_block(layout).unwrap_or_else(|| from_system(arena)))
+        ARENA.with(|arena| {
+            // This condition lets the compiler drop most branches for the usual block.
+            let is_usual = layout.size() <= MAX_SMALL_BYTES && layout.align() <= UNIT_BYTES;
+            let reused = if is_usual { arena.reuse_block(layout) } else { None };
+            // SAFETY: The caller guarantees that the layout is valid for an allocation.
+            reused.unwrap_or_else(|| unsafe { arena.allocate(layout) })
+        })
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {

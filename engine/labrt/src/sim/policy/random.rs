@@ -8,7 +8,7 @@
 use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
-use super::Policy;
+use super::{Choice, Policy};
 use crate::sim::task::{Slot, Waiter};
 
 /// Minimum delay, in simulated nanoseconds.
@@ -48,6 +48,7 @@ impl Random {
 
     /// Chooses the number of scheduling points until the next delay. The distribution is uniform
     /// around the mean, so that only integer arithmetic is needed.
+    #[inline(never)]
     fn schedule_next_delay(&mut self) {
         self.points_until_delay = match self.delay_one_in {
             0 => u32::MAX,
@@ -55,6 +56,8 @@ impl Random {
         };
     }
 
+    #[cold]
+    #[inline(never)]
     fn random_delay(&mut self) -> u64 {
         let base = MIN_DELAY_NS << self.random_below(DELAY_DOUBLINGS);
         base + self.random_below(base)
@@ -81,6 +84,19 @@ impl Policy for Random {
                 Some(self.ready.swap_remove(index))
             }
         }
+    }
+
+    /// Makes the same choice as the default method, but does not add `slot` to the list first.
+    fn choose(&mut self, slot: Slot) -> Choice {
+        if let Some(ns) = self.next_delay() {
+            return Choice::Delay(ns);
+        }
+        if self.ready.is_empty() {
+            return Choice::Run(Some(slot));
+        }
+        let index = self.random_below(self.ready.len() as u64 + 1) as usize;
+        let chosen = self.ready.get_mut(index);
+        Choice::Run(Some(chosen.map_or(slot, |chosen| std::mem::replace(chosen, slot))))
     }
 
     fn reseed(&mut self, seed: u64) {
