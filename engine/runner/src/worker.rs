@@ -97,7 +97,8 @@ impl Workers {
         }
         let result = decide(finished);
         worker.cpu_time += result.used.cpu;
-        if is_ready && worker.cpu_time < MAX_CPU_TIME {
+        // Without a valid record, the run has tampered with the worker's pipes.
+        if is_ready && result.record.is_some() && worker.cpu_time < MAX_CPU_TIME {
             self.lock().push(worker);
         }
         Ok(result)

@@ -12,6 +12,9 @@ use labrt::world::Config;
 use raft_suite::explore;
 use scenario::{OptionalFault, Options, Scenario};
 
+/// Time for which a scenario waits at its end, until the threads of the killed servers have exited.
+const THREAD_EXIT_DEADLINE: Duration = Duration::from_secs(10);
+
 fn run_scenario(scenario: &Scenario, submission: contracts::Submission, seed: u64) -> Run {
     here::run(
         Work::Scenario(explore::EXPLORER, scenario.clone()),
@@ -22,7 +25,7 @@ fn run_scenario(scenario: &Scenario, submission: contracts::Submission, seed: u6
 }
 
 /// Runs `scenario` on the reference Raft. Returns the history of events, the result of the run, and
-/// the simulated time from the healing of the network to the end of the run.
+/// the simulated time from the healing of the network to the shutdown of the servers.
 fn run_on_reference(
     scenario: &Scenario,
     seed: u64,
@@ -35,7 +38,7 @@ fn run_on_reference(
     let heal_secs: f64 =
         heal_line.split_whitespace().next().and_then(|s| s.parse().ok()).expect("a time");
     let heal_time = Duration::from_secs_f64(heal_secs);
-    (history, result, stats.time.saturating_sub(heal_time))
+    (history, result, stats.time.saturating_sub(heal_time + THREAD_EXIT_DEADLINE))
 }
 
 /// Returns the terms in which a command was accepted, according to `history`.

@@ -124,7 +124,7 @@ fn embedded_release_profile_lets_optimized_toml_optimize_every_crate() {
     let (_, text) = files.iter().find(|(path, _)| path == "Cargo.toml").expect("a manifest");
     let manifest: toml::Table = toml::from_slice(text).expect("a manifest");
     let packages = manifest["profile"]["release"]["package"].as_table().expect("a table");
-    assert_eq!(packages["harness"]["opt-level"].as_integer(), Some(2));
+    assert_eq!(packages["recording"]["opt-level"].as_integer(), Some(2));
     assert!(!packages.contains_key("grader-core"));
     for (name, settings) in packages {
         assert_ne!(settings.get("opt-level"), Some(&toml::Value::Integer(0)), "{name}");
