@@ -77,8 +77,14 @@ impl Sandbox {
     /// forge a pass. Returns `None` if the isolation was full or is not recorded.
     pub(crate) fn shared_process(&self) -> Option<String> {
         let isolation = self.isolation.filter(|mode| *mode != Isolation::Full)?;
+        let sharing = if isolation == Isolation::Auto {
+            "In one process, the servers share all static variables. "
+        } else {
+            ""
+        };
         Some(format!(
-            "the tests ran {}. Graded runs give each server its own process (`--isolation full`)",
+            "the tests ran {}. {sharing}Graded runs give each server its own process \
+             (`--isolation full`)",
             isolation.words()
         ))
     }

@@ -181,6 +181,19 @@ fn note_about_a_shared_process_is_shown_only_if_a_run_shared_a_process() {
 }
 
 #[test]
+fn failures_come_with_the_note_about_static_variables_only_if_the_code_may_share_state() {
+    use protocol::Isolation;
+    let has_note = |isolation| {
+        let runs = [failed_run(0, 0, Failure::check("no leader")), passed_run(0, 1)];
+        let mut report = build_report(vec![part2_suite(1)], 2, runs, false);
+        let sandbox = crate::fixtures::sandbox("auto", [None; 3]);
+        report.sandbox = Some(reports::Sandbox { isolation: Some(isolation), ..sandbox });
+        render(&report, WINDOW).contains("in one process")
+    };
+    assert!(has_note(Isolation::Auto) && !has_note(Isolation::None));
+}
+
+#[test]
 fn stopped_session_counts_the_planned_runs_of_an_unimplemented_test() {
     let todo = Failure::new(FailureKind::NotImplemented, "not yet implemented");
     let report = build_report(vec![part2_suite(3)], 50, [failed_run(0, 0, todo)], true);

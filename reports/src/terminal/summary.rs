@@ -154,12 +154,14 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Returns the notes about the session. If there are failures, omits the note about isolation.
-    /// If the session stopped at its first failure, also omits the notes about tests that were not
-    /// run.
+    /// Returns the notes about the session. If there are failures, omits the note about isolation,
+    /// unless shared state may explain them. If the session stopped at its first failure, also
+    /// omits the notes about tests that were not run.
     fn notes(&self) -> Vec<(TextStyle, String)> {
         let report = self.report;
-        let isolation = report.isolation_note();
+        let may_share_state = (report.sandbox.as_ref())
+            .is_some_and(|sandbox| sandbox.isolation == Some(protocol::Isolation::Auto));
+        let isolation = report.isolation_note().filter(|_| !may_share_state);
         let was_not_run =
             |id: &String| report.tests().any(|test| test.id == *id && test.is_not_run());
         let is_useful = |note: &Note| match &note.subject {

@@ -471,6 +471,12 @@ pub(super) fn detect_parker_address() {
     IS_DETECTING_PARKER.set(false);
 }
 
+/// Returns the address range of the futex that [`detect_parker_address`] has found on this thread.
+pub(super) fn parker_futex() -> std::ops::Range<usize> {
+    let address = PARKER_ADDRESS.get();
+    if address == 0 { 0..0 } else { address..address + size_of::<AtomicU32>() }
+}
+
 fn record_parker_address(word: usize) {
     if IS_DETECTING_PARKER.get() {
         PARKER_ADDRESS.set(word);

@@ -157,6 +157,14 @@ const SUITES: &[Suite] = &[
                 Ok(())
             }),
             tiny_test("leaves-traces", crate::worker::read_and_modify_state),
+            tiny_test("parks", |_| {
+                std::thread::park();
+                Ok(())
+            }),
+            tiny_test("unparks", |_| {
+                std::thread::current().unpark();
+                Ok(())
+            }),
             tiny_test("shows-its-process", crate::worker::show_process),
             tiny_test("changes-its-process", crate::worker::change_process),
             tiny_test("draws", |ctx| Err(Failure::check(collect_random_values(ctx)))),

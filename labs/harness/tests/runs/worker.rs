@@ -21,6 +21,7 @@ use crate::processes::request;
 pub(crate) fn trials() -> Vec<Trial> {
     let checks: [(&str, fn()); _] = [
         ("worker_leaks_no_state_between_runs", worker_leaks_no_state_between_runs),
+        ("worker_forgets_that_a_run_has_parked", worker_forgets_that_a_run_has_parked),
         ("worker_survives_thousands_of_failed_runs", worker_survives_thousands_of_failed_runs),
         ("worker_is_replaced_after_a_lasting_change", worker_is_replaced_after_a_lasting_change),
         ("worker_enforces_the_limits_of_each_run", worker_enforces_the_limits_of_each_run),
@@ -153,6 +154,16 @@ fn worker_leaks_no_state_between_runs() {
         let verdict = result.failure().map(|failure| ExpectedVerdict::Fail(failure.kind));
         assert_eq!(verdict.unwrap_or(ExpectedVerdict::Pass), expected_verdict, "{test}");
         assert_eq!(run_both_probes(&program), expected, "after {test}");
+    }
+}
+
+fn worker_forgets_that_a_run_has_parked() {
+    let program = program_with_workers();
+    for earlier_test in ["tiny/unparks", "tiny/parks"] {
+        run(&program, &request(earlier_test));
+        let result = run(&program, &request("tiny/parks"));
+        let kind = result.failure().map(|failure| failure.kind);
+        assert_eq!(kind, Some(FailureKind::BlockedOutside), "after {earlier_test}");
     }
 }
 

@@ -62,7 +62,7 @@ pub fn repeat(run: impl Fn(&Reuse) + Copy + 'static) -> ! {
     let thread = WorkerThread::start();
     let state = ProcessState::read();
     MUST_RETIRE.store(false, Ordering::Release);
-    let reuse = Reuse(Snapshot::take(thread.thread_locals()).zip(state));
+    let reuse = Reuse(Snapshot::take(thread.memory()).zip(state));
     loop {
         run(&reuse);
         let (snapshot, _) = reuse.0.as_ref().expect("a run exits unless reuse is possible");

@@ -9,6 +9,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::arena;
 use crate::os::executable::Executable;
+use crate::os::interpose::parker_futex;
 use crate::os::supervisor::{ThreadId, spawn_prepared_thread};
 
 type Job = Box<dyn FnOnce() + Send>;
@@ -19,7 +20,7 @@ static UNUSED_THREAD: Mutex<Option<&WorkerThread>> = Mutex::new(None);
 /// A handle to the thread. It is allocated outside the snapshot.
 pub(in crate::os) struct WorkerThread {
     id: OnceLock<ThreadId>,
-    thread_locals: OnceLock<Range<usize>>,
+    memory: OnceLock<[Range<usize>; 2]>,
     job: Mutex<Option<Job>>,
     has_job: Semaphore,
     is_idle: Semaphore,
@@ -34,11 +35,10 @@ pub(in crate::os) fn take() -> Option<&'static WorkerThread> {
 impl WorkerThread {
     /// Starts the thread, and waits until it is idle.
     pub(super) fn start() -> &'static Self {
-        let (id, thread_locals, job) = Default::default();
+        let (id, memory, job) = Default::default();
         let (has_job, is_idle) = (Semaphore::zeroed(), Semaphore::zeroed());
-        let thread: &Self = arena::bypass(|| {
-            Box::leak(Box::new(Self { id, thread_locals, job, has_job, is_idle }))
-        });
+        let thread: &Self =
+            arena::bypass(|| Box::leak(Box::new(Self { id, memory, job, has_job, is_idle })));
         thread.has_job.initialize();
         thread.is_idle.initialize();
         thread.id.get_or_init(|| spawn_prepared_thread(|| thread.execute_jobs()));
@@ -48,7 +48,7 @@ impl WorkerThread {
     }
 
     fn execute_jobs(&self) {
-        self.thread_locals.get_or_init(|| Executable::find().thread_locals());
+        self.memory.get_or_init(|| [Executable::find().thread_locals(), parker_futex()]);
         loop {
             self.is_idle.post();
             self.has_job.wait();
@@ -64,9 +64,10 @@ impl WorkerThread {
         *self.id.wait()
     }
 
-    /// Returns the address range of the thread's thread-local variables.
-    pub(super) fn thread_locals(&self) -> Range<usize> {
-        self.thread_locals.wait().clone()
+    /// Returns the address ranges of the thread's state, which are its thread-local variables and
+    /// the futex of `std::thread::park`. The standard library keeps that futex outside the arenas.
+    pub(super) fn memory(&self) -> [Range<usize>; 2] {
+        self.memory.wait().clone()
     }
 
     /// Waits until the thread has finished the job of the current run, if the run gave it a job.

@@ -32,9 +32,9 @@ unsafe extern "C" {
 pub(super) struct Snapshot(Vec<(usize, Vec<u8>)>);
 
 impl Snapshot {
-    /// Saves the statics, the calling thread's arena and thread-locals, and the thread-locals of
+    /// Saves the statics, the calling thread's arena and thread-locals, and the memory of
     /// another thread, which must be idle. Returns `None` if the program cannot be restored.
-    pub(super) fn take(other_thread_locals: Range<usize>) -> Option<Self> {
+    pub(super) fn take(other_thread: [Range<usize>; 2]) -> Option<Self> {
         // A statically linked C library has its variables among the statics of the executable, but
         // its heap elsewhere. Restoring only the variables would corrupt that heap.
         let has_static_libc = cfg!(target_feature = "crt-static");
@@ -51,7 +51,8 @@ impl Snapshot {
             let statics = (executable.segments(libc::PT_LOAD, libc::PF_W))
                 .flat_map(|segment| without(segment, &executable.read_only_after_start()))
                 .flat_map(|area| without(area, &kept));
-            let others = [executable.thread_locals(), other_thread_locals, arena::used_range()];
+            let others =
+                [executable.thread_locals(), arena::used_range()].into_iter().chain(other_thread);
             let areas: Vec<_> = statics.chain(others).filter(|area| !area.is_empty()).collect();
             let is_small = areas.iter().map(Range::len).sum::<usize>() <= MAX_BYTES;
             let copies = areas.into_iter().map(|area| (area.start, vec![0; area.len()]));
