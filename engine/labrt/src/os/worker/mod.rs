@@ -5,13 +5,13 @@
 //! all allocations come from arenas. An arena is emptied by resetting a few pointers.
 //!
 //! The snapshot does not cover the C library or the kernel. If a run may have changed anything
-//! there, the worker [retires](retire): it exits after the run, and the next run gets a new worker.
+//! there, the worker *retires*: it exits after the run, and the next run gets a new worker.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`arena`] | the global allocator |
+//! | `arena` | the global allocator |
 //! | `snapshot` | saves and restores the statics, the thread-locals and the heap |
-//! | [`sim_thread`] | the OS thread that executes all simulations of a worker |
+//! | `sim_thread` | the OS thread that executes all simulations of a worker |
 //! | `process_state` | the state outside the snapshot that safe Rust can change |
 
 pub(crate) mod arena;
