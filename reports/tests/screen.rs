@@ -183,14 +183,15 @@ fn note_about_a_shared_process_is_shown_only_if_a_run_shared_a_process() {
 #[test]
 fn failures_come_with_the_note_about_static_variables_only_if_the_code_may_share_state() {
     use protocol::Isolation;
-    let has_note = |isolation| {
+    let screen_for = |isolation| {
         let runs = [failed_run(0, 0, Failure::check("no leader")), passed_run(0, 1)];
         let mut report = build_report(vec![part2_suite(1)], 2, runs, false);
         let sandbox = crate::fixtures::sandbox("auto", [None; 3]);
         report.sandbox = Some(reports::Sandbox { isolation: Some(isolation), ..sandbox });
-        render(&report, WINDOW).contains("in one process")
+        render_screen(&report, false)
     };
-    assert!(has_note(Isolation::Auto) && !has_note(Isolation::None));
+    let (auto, none) = (screen_for(Isolation::Auto), screen_for(Isolation::None));
+    assert!(auto.contains("static") && !none.contains("--isolation full"), "{auto}\n{none}");
 }
 
 #[test]
