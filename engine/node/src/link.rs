@@ -38,7 +38,8 @@ struct Connection {
 
 impl Connection {
     fn send_report(&mut self, report: Report) -> Result<(), FrameError> {
-        let (ticket, has_printed) = (self.ticket, labrt::printing::has_printed());
+        let ticket = self.ticket;
+        let has_printed = labrt::printing::has_printed();
         let mut send = |report| self.pipes.send(&Report { ticket, has_printed, ..report });
         match send(report) {
             Err(FrameError::TooLong(bytes)) => send(verdict::oversize_failure_report(bytes)),

@@ -303,7 +303,8 @@ mod tests {
             [true, false].map(|stores_text| Line::new(String::with_capacity(8), stores_text));
         let mut expected = String::new();
         for step in 0..300 {
-            let (number, word) = (u64::MAX >> (step % 64), "é".repeat(step % 50));
+            let number = u64::MAX >> (step % 64);
+            let word = "é".repeat(step % 50);
             for line in [&mut stored, &mut discarded] {
                 line.append_name("term");
                 line.append_number(number);

@@ -63,7 +63,8 @@ impl TraceDigits {
 
     /// Parses a string of hexadecimal digits. Returns `None` if it has the wrong length.
     fn parse(digits: &str) -> Option<Self> {
-        let (value, count) = (u32::from_str_radix(digits, 16).ok()?, digits.len());
+        let value = u32::from_str_radix(digits, 16).ok()?;
+        let count = digits.len();
         matches!(count, Self::LABRT_COUNT | Self::OTHER_COUNT).then_some(Self { value, count })
     }
 }

@@ -148,7 +148,8 @@ impl Arena {
         if let Some(block) = self.reuse_block(layout) {
             return Some(block);
         }
-        let (bytes, align_mask) = (size_class(layout.size()).1, layout.align() - 1);
+        let (_, bytes) = size_class(layout.size());
+        let align_mask = layout.align() - 1;
         let address = self.next.get().checked_add(align_mask)? & !align_mask;
         if address.wrapping_sub(self.start.get()) > ARENA_BYTES.wrapping_sub(bytes) {
             return None;
@@ -271,7 +272,8 @@ mod tests {
             ARENA.with(|arena| arena.activate(area.start));
             let mut blocks: [Option<(*mut u8, Layout)>; 8] = [None; 8];
             for (index, power, extra, align_power) in steps {
-                let (bytes, mark) = ((1 << power) + extra, index as u8 + 1);
+                let bytes = (1 << power) + extra;
+                let mark = index as u8 + 1;
                 // SAFETY: Each block is used with its layout, and only until it is freed.
                 blocks[index] = unsafe {
                     let has_ends = |block: *mut u8, bytes: usize, expected| {

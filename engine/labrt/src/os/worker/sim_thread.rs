@@ -36,7 +36,8 @@ impl WorkerThread {
     /// Starts the thread, and waits until it is idle.
     pub(super) fn start() -> &'static Self {
         let (id, memory, job) = Default::default();
-        let (has_job, is_idle) = (Semaphore::zeroed(), Semaphore::zeroed());
+        let has_job = Semaphore::zeroed();
+        let is_idle = Semaphore::zeroed();
         let thread: &Self =
             arena::bypass(|| Box::leak(Box::new(Self { id, memory, job, has_job, is_idle })));
         thread.has_job.initialize();
