@@ -2,6 +2,7 @@
 //! as `grader run` does.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,8 @@ pub struct TestSetup {
     pub policy: Option<Policy>,
     /// The isolation from the settings file.
     pub isolation: Option<Isolation>,
+    /// The file that remembers the package's failed tests. `None` in CI, and without a history.
+    pub failure_memory: Option<PathBuf>,
 }
 
 /// The changes that a settings file makes to one test.

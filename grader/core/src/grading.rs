@@ -23,8 +23,10 @@ use crate::explore::progress;
 use crate::explore::runs::ExploreWorkers;
 use crate::lab::Labs;
 use crate::plan::environment::RunEnvironment;
+use crate::plan::memory::MemoryPlan;
 use crate::plan::submission::Source;
 use crate::plan::{BaseConfig, TestPlan};
+use crate::session::added_runs::AddedRuns;
 use crate::session::collect::Collector;
 use crate::session::deadline::{self, Deadline};
 use crate::session::early_stop::{self, StopCondition};
@@ -60,6 +62,10 @@ pub struct Grading<'a> {
     /// Measures the load on the machine. If this field and `deadline` are set, runs that are
     /// missing only because the machine was busy cost no points.
     pub delay_meter: Option<&'a DelayMeter>,
+    /// The time for which the tests are repeated after their planned runs, if any.
+    pub duration: Option<Duration>,
+    /// The remembered failures, whose tests get additional runs.
+    pub memory: Option<&'a MemoryPlan>,
     /// Callback that receives interim reports while the session is still running.
     pub interim: Option<interim::WriteReport<'a>>,
     /// The file that records each individual run, if this session is a shard.
@@ -117,6 +123,8 @@ impl<'a> Grading<'a> {
             suites,
             deadline: None,
             delay_meter: None,
+            duration: None,
+            memory: None,
             interim: None,
             part: None,
             order: RunOrder::RoundRobin,
@@ -196,7 +204,9 @@ impl<'a> Grading<'a> {
             max_failed_runs: rule.max_failed_runs(plan.count),
             may_be_overruled: !real_clock_tests.is_empty(),
         });
+        let recheck = |test| self.memory.map_or_default(|memory| memory.recheck(test, plan));
         Session {
+            added: AddedRuns::new(plan.count, self.duration, tests.iter().map(recheck).collect()),
             retries: retries.collect(),
             first_run_program,
             program,
@@ -225,7 +235,7 @@ impl<'a> Grading<'a> {
         let environment = &self.plan.environment;
         let mut notes = self.harness.notes.clone();
         // A user who selects tests with `--test` does not expect the other tests to run.
-        if self.plan.selection.test_pattern.is_none() {
+        if self.plan.selection.patterns.is_empty() {
             let texts = self.harness.ungraded_test_notes.iter();
             notes.extend(texts.map(|text| Note::new(text, Subject::Session)));
         }
@@ -285,9 +295,10 @@ impl<'a> Grading<'a> {
     /// `auto` only if the first run of each test is isolated.
     fn effective_isolation(&self) -> Option<Isolation> {
         let requested = self.harness.isolation?;
+        let has_more_runs = self.plan.count > 1 || self.session().added.exist();
         let is_isolated = |suite: &SuiteInfo| {
             let clock = suite.clock(self.plan.environment.clock);
-            let has_only_first_runs = self.plan.count == 1 && suite.kind == SuiteKind::Runs;
+            let has_only_first_runs = !has_more_runs && suite.kind == SuiteKind::Runs;
             let checks_sharing = self.harness.may_share_state && has_only_first_runs;
             suite.processes || requested.for_run(checks_sharing, clock) == Isolation::Full
         };
@@ -326,6 +337,12 @@ impl<'a> Grading<'a> {
                 break;
             }
         }
+        if session.added.exist() {
+            deadline::run_with_deadline(self.deadline, cancel, || {
+                session.run_added(holder, cancel, &mut collector, reporter);
+            });
+        }
+        let lacks_added_runs = session.added.exist() && cancel.is_cancelled();
         reporter.on_event(&Event::Ended);
         let exploration_cancelled = self.exploration_limit().is_some_and(|limit| {
             let search = graded::search_for_session(limit, self.plan.seed, self.source);
@@ -336,7 +353,8 @@ impl<'a> Grading<'a> {
         });
 
         session_info.logs = collector.logs.folder_if_used().map(PathBuf::from);
-        let ended_early = exploration_cancelled || collector.ended_early(session, iterations);
+        let ended_early =
+            exploration_cancelled || lacks_added_runs || collector.ended_early(session, iterations);
         let mut report = collector.aggregate.report(&session_info, start.elapsed(), ended_early);
         self.annotate_report(&mut report, session, &collector, ended_early);
         // Replace the report's CPU time with the time that `holder` has measured. That time also

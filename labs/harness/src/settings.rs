@@ -19,6 +19,17 @@ pub(crate) const COUNT_VAR: &str = "LAB_COUNT";
 pub(crate) const VLEVEL_VAR: &str = "LAB_VLEVEL";
 pub(crate) const WARNINGS_VAR: &str = "LAB_WARNINGS";
 
+/// The description of the variables in the output of `cargo test -- --help`.
+pub(crate) const VARIABLES_HELP: &str = "\
+Environment variables, as in `LAB_COUNT=50 cargo test part2`:
+  LAB_COUNT      Run each test this many times, with different seeds
+  LAB_SEED       The seed of the first run of each test
+  LAB_CLOCK      `sim` or `real`
+  LAB_POLICY     How the simulator chooses the next thread, such as `fifo`
+  LAB_ISOLATION  `auto`, `full` or `none`
+  LAB_VLEVEL     How much to log, from 0 to 11. `RUST_LOG` also works
+  LAB_WARNINGS   With `deny`, a run that has a warning fails";
+
 /// Settings that control how `cargo test` runs the tests.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Settings {
@@ -32,10 +43,10 @@ pub(crate) struct Settings {
     pub(crate) policy: Policy,
     /// Whether each server runs in a separate process.
     pub(crate) isolation: Isolation,
-    /// Number of runs of each test, at least 1.
-    pub(crate) count: u64,
-    /// Verbosity of the log that is shown for a failed run.
-    pub(crate) vlevel: u8,
+    /// Number of runs of each test, at least 1. `None` if the user has not specified a number.
+    pub(crate) count: Option<u64>,
+    /// Verbosity of the log, if the user has specified one.
+    pub(crate) vlevel: Option<u8>,
     /// Whether warnings make a test fail.
     pub(crate) warnings: WarningPolicy,
 }
@@ -102,11 +113,11 @@ impl Settings {
             isolation: parse(&get_var, ISOLATION_VAR, "`auto`, `full` or `none`")?
                 .or(setup.isolation)
                 .unwrap_or_default(),
-            count: parse(&get_var, COUNT_VAR, EXPECTED_COUNT)?.unwrap_or(1),
-            vlevel: parse(&get_var, VLEVEL_VAR, "a number from 0 to 255")?.unwrap_or(0),
+            count: parse(&get_var, COUNT_VAR, EXPECTED_COUNT)?,
+            vlevel: parse(&get_var, VLEVEL_VAR, "a number from 0 to 255")?,
             warnings: parse(&get_var, WARNINGS_VAR, "`allow` or `deny`")?.unwrap_or_default(),
         };
-        if settings.count == 0 {
+        if settings.count == Some(0) {
             return Err(InvalidVariable::Value {
                 name: COUNT_VAR,
                 text: "0".into(),
@@ -114,6 +125,11 @@ impl Settings {
             });
         }
         Ok(settings)
+    }
+
+    /// Returns the number of runs of each test.
+    pub(crate) fn runs(self) -> u64 {
+        self.count.unwrap_or(1)
     }
 }
 
@@ -152,7 +168,7 @@ mod tests {
         let settings = read("", "").unwrap();
         assert_eq!(settings.seed, None);
         assert_eq!(settings.clock, Clock::Sim);
-        assert_eq!(settings.count, 1);
+        assert_eq!(settings.runs(), 1);
     }
 
     #[test]
@@ -160,8 +176,8 @@ mod tests {
         assert_eq!(read(SEED_VAR, "12").unwrap().seed, Some(12));
         assert_eq!(read(CLOCK_VAR, "real").unwrap().clock, Clock::Real);
         assert_eq!(read(POLICY_VAR, "fifo").unwrap().policy, Policy::Fifo);
-        assert_eq!(read(COUNT_VAR, "50").unwrap().count, 50);
-        assert_eq!(read(VLEVEL_VAR, "11").unwrap().vlevel, 11);
+        assert_eq!(read(COUNT_VAR, "50").unwrap().count, Some(50));
+        assert_eq!(read(VLEVEL_VAR, "11").unwrap().vlevel, Some(11));
         assert_eq!(read(WARNINGS_VAR, "deny").unwrap().warnings, WarningPolicy::Deny);
     }
 

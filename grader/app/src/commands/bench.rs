@@ -227,7 +227,7 @@ fn run_tests(
     reporter: &mut dyn Reporter,
 ) -> Result<Totals> {
     let plan = TestPlan {
-        selection: Selection::new(suite.into_iter().map(str::to_owned).collect(), None)?,
+        selection: Selection::new(suite.into_iter().map(str::to_owned).collect(), &[])?,
         count,
         explore: None,
         fail_fast: false,

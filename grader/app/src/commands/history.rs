@@ -21,6 +21,13 @@ pub(crate) fn list_or_clear_sessions(args: HistoryArgs, base: &BaseConfig) -> Re
     let folder = current_folder()?;
     if args.clear {
         let entries = if args.all { store.entries() } else { store.package_entries(&folder) };
+        let memories =
+            if args.all { store.failure_memories() } else { vec![store.failure_memory(&folder)] };
+        for memory in memories {
+            memory.forget().map_err(|error| {
+                Stop::new(WRITE_FAILED, format!("cannot remove `{}`: {error}", memory.0.display()))
+            })?;
+        }
         return delete_sessions(&store, &entries);
     }
     let mut entries =

@@ -37,7 +37,7 @@ pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
         names: args.names,
         coverage: Coverage::Everything,
         unmentioned: base.tests_to_hide(),
-        ..Selection::new(args.suites, None)?
+        ..Selection::new(args.suites, &[])?
     };
     let interrupt = &Interrupt::listen()?;
     let mut limits = LimitRules::new(Limits::default(), &base.settings);

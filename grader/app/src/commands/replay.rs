@@ -1,5 +1,6 @@
 //! Implements `grader replay`, which repeats a single run with the same seed.
 
+mod choice;
 mod code_origin;
 mod comparison;
 mod debug;
@@ -25,11 +26,11 @@ use crate::cli::values::Seed;
 use crate::exit::{Result, Stop};
 use crate::files::current_folder;
 use crate::intake;
-use crate::plan::BaseConfig;
 use crate::plan::environment::RunEnvironment;
 use crate::plan::isolation;
 use crate::plan::select::{Selection, mentions_unbuilt_lab};
 use crate::plan::submission::Source;
+use crate::plan::{BaseConfig, rust_log_level};
 use crate::session::PlannedTest;
 use crate::session::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 use crate::settings::Settings;
@@ -48,7 +49,7 @@ use why::CauseAnalysis;
 pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let short_command = short_command(&args);
     let is_source_given = args.submission.is_given();
-    let (args, recorded) = resolve_args(args, &base)?;
+    let (args, recorded) = choice::choose_run(args, &base)?;
     args.scenario.iter().try_for_each(crate::lab::check_roles)?;
     base.start_date = args.date.unwrap_or_default();
     let views = TraceViews::open(&args)?;
@@ -58,6 +59,9 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let mut run_environment = RunEnvironment::new(&args.world, &Settings::default());
     views.check_search(run_environment.clock)?;
     let source = find_submission(&args, &mut base)?;
+    if args.world.vlevel.is_none() {
+        run_environment.vlevel = rust_log_level(&source).unwrap_or(0);
+    }
     // A printed replay command has the option `--was`. If it has no `--isolation`, the original run
     // was isolated.
     if args.was.is_none() && isolation::is_own_code(&source, &args.submission, &base.settings) {
@@ -269,19 +273,6 @@ fn short_command(args: &ReplayArgs) -> Option<String> {
     let failure = args.failure.map(|number| format!(" --failure {}", number.get()));
     (has_only_neutral_flags && args.report.is_none())
         .then(|| format!("grader replay{}", failure.unwrap_or_default()))
-}
-
-/// Returns `args` unchanged if it has a seed. Otherwise, looks up a failure in a report, and
-/// returns the arguments that replay this failure together with the failure.
-fn resolve_args(
-    args: ReplayArgs,
-    base: &BaseConfig,
-) -> Result<(ReplayArgs, Option<RecordedFailure>)> {
-    match args.seed {
-        Some(_) => Ok((args, None)),
-        None => recorded_failure::find_failure(&args, base)
-            .map(|(args, recorded)| (args, Some(recorded))),
-    }
 }
 
 /// Returns the line that is printed before the replay. It shows the test, the seed, the clock and,

@@ -5,6 +5,7 @@ pub(super) mod publish;
 pub(super) mod shard_file;
 mod time_limit;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -24,7 +25,7 @@ use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
 use crate::plan::{BaseConfig, RunPlan};
-use crate::progress::ProgressReporter;
+use crate::progress::{PassedOutput, ProgressReporter};
 use crate::session::deadline::{self, Deadline};
 use crate::session::logs::LogFolder;
 use crate::session::metadata;
@@ -134,12 +135,14 @@ impl RunCommand<'_> {
         if outputs.gives_points() {
             grading.order = RunOrder::TestByTest;
         }
+        grading.duration = plan.duration;
+        grading.memory = plan.memory.as_ref();
         grading.points_rule = is_for_points.then_some(plan.scoring.scheme.flaky);
         plan.scoring.check(&harness.catalogue)?;
         if let Some(time) = plan.session_time {
             plan.tests.check_time_limit(&harness.catalogue, time, "session-time")?;
         }
-        plan.tests.selection.warn_of_split_name(&harness.catalogue);
+        plan.tests.selection.warn_of_likely_mistakes(&harness.catalogue);
         if let Some(package) = plan.source.package().filter(|_| grading.has_source_checks()) {
             grading.style = Some(build::check_style(package, base, interrupt)?);
         }
@@ -186,6 +189,21 @@ impl RunCommand<'_> {
     /// shows the names of tests and their failures.
     fn progress_mode(&self) -> ProgressMode {
         if self.base.hides_tests() { ProgressMode::None } else { self.base.progress }
+    }
+
+    /// Decides what happens to the output of runs that pass. A user who runs their own code once
+    /// may be waiting for a `println!`, and therefore gets a note.
+    fn passed_output(&self) -> PassedOutput {
+        let RunPlan { shows_output, tests, duration, .. } = self.plan;
+        let is_single_round = tests.count == 1 && duration.is_none();
+        let is_quiet = self.progress_mode() == ProgressMode::None;
+        if *shows_output {
+            PassedOutput::Shown(BTreeSet::new())
+        } else if tests.environment.is_trusted && is_single_round && !is_quiet {
+            PassedOutput::Mentioned
+        } else {
+            PassedOutput::Ignored
+        }
     }
 
     /// Performs the checks of the settings, the plan and the machine that are possible before the
@@ -253,6 +271,7 @@ impl RunCommand<'_> {
         }
         let shares = Shares::new(session.jobs.total_shares());
         let mut reporter = ProgressReporter::new(self.progress_mode());
+        reporter.passed_output = self.passed_output();
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
         let (folder, hidden_tests) = (logs.folder().to_owned(), logs.hidden_tests.clone());
         let (holder, followup_cancel) = (shares.join(), interrupt.cancel_aftermath());
@@ -271,6 +290,7 @@ impl RunCommand<'_> {
         deadline::run_with_deadline(deadline, followup_cancel, || {
             real_clock.resolve_disputes(&mut report, self.base.settings.go.disputes, &mut reporter);
         });
+        self.plan.memory.iter().for_each(|memory| memory.record(&session, &report));
         let mut report = self.with_points(report);
         let has_lost_points =
             report.score.as_ref().is_some_and(|marks| marks.score.points < marks.score.of);

@@ -12,7 +12,7 @@ use crate::build::artifacts::BuildFor;
 use crate::build::builder::RustBuilder;
 use crate::build::rust::Host;
 use crate::build::{self, features};
-use crate::cli::LinkArgs;
+use crate::cli::TestProgramArgs;
 use crate::exit::{PASSED, Result, Stop, USAGE};
 use crate::files::{self, write_if_changed};
 use crate::lab::course;
@@ -20,13 +20,13 @@ use crate::machine;
 use crate::package::Package;
 use crate::plan::BaseConfig;
 use crate::plan::submission::Source;
-use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
 
 /// Builds a package, and prints the path of the script that runs the package's tests.
-pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Result<u8> {
+pub(crate) fn build_test_program(args: &TestProgramArgs, mut base: BaseConfig) -> Result<u8> {
     let package = Package::read(&args.path).map_err(Stop::usage)?;
+    base.settings.history.off = args.no_history.unwrap_or(base.settings.history.off);
     add_copied_lab(&package, &mut base.settings.build.labs)?;
     let source = Source::Package(package.clone());
     base.add_own_tests(&source)?;
@@ -34,7 +34,7 @@ pub(crate) fn build_test_program(args: &LinkArgs, mut base: BaseConfig) -> Resul
     let (wanted_features, interrupt) = (wanted_features.unwrap_or_default(), Interrupt::listen()?);
     let build_for = |scope| {
         build::with_builder(scope, &base, &interrupt, |builder| {
-            build_launcher(&package, &base.settings, builder)
+            build_launcher(&package, &base, builder)
         })
     };
     let script = match build_for(BuildFor::OneSubmission(&wanted_features)) {
@@ -64,16 +64,18 @@ fn add_copied_lab(package: &Package, labs: &mut Vec<PathBuf>) -> Result<()> {
 /// Builds the program of `package`, and returns the path of the script that starts the tests.
 fn build_launcher(
     package: &Package,
-    settings: &Settings,
+    base: &BaseConfig,
     builder: &RustBuilder<'_>,
 ) -> Result<PathBuf> {
+    let settings = &base.settings;
     let requested = env::var("LAB_ISOLATION").ok().and_then(|text| text.trim().parse().ok());
     let is_joined = requested.or(settings.isolation) == Some(Isolation::None)
         || !builder.artifacts.lacks_suites()?;
     let host = if is_joined { Host::Judge } else { Host::Node };
     let built = builder.prepare_package(package, host)?.program(host)?;
     built.path.parent().into_iter().for_each(cache::hold_until_exit);
-    let setup = builder.test_setup(&built, host, settings)?;
+    let failure_memory = failure_memory_file(package, base);
+    let setup = TestSetup { failure_memory, ..builder.test_setup(&built, host, settings)? };
     let (program, node) = if is_joined {
         (built.path.as_path(), None)
     } else {
@@ -84,6 +86,13 @@ fn build_launcher(
     write_launcher(&builder.toolkit.programs_folder(), &setup, program, node.as_ref())
         .map_err(|error| machine::fault("cannot write the script that starts the tests", error))
         .map_err(cache::explain)
+}
+
+/// Returns the file that remembers the failed tests of `package`. Returns `None` in CI, and if the
+/// history is turned off.
+fn failure_memory_file(package: &Package, base: &BaseConfig) -> Option<PathBuf> {
+    let store = base.history().ok().filter(|_| !base.settings.history.off && !protocol::is_ci())?;
+    Some(store.failure_memory(&package.path).0)
 }
 
 /// Writes a script that starts `program` with `setup`, and returns the script's path. `node` hosts

@@ -359,11 +359,10 @@ impl ClassPlan {
         build_settings: Vec<(&'static str, String)>,
     ) -> BTreeMap<String, String> {
         let TestPlan { selection, count, explore, environment, .. } = &self.tests;
-        let test = selection.test_pattern.as_ref().map_or_else(String::new, ToString::to_string);
         let settings = [
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
             ("suite", [&selection.suites[..], &selection.names].concat().join(", ")),
-            ("test", test),
+            ("test", selection.describe_patterns()),
             ("count", count.to_string()),
             ("explore", explore.map_or_else(String::new, |extent| extent.to_string())),
             ("clock", environment.clock.to_string()),

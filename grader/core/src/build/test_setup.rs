@@ -68,6 +68,7 @@ impl RustBuilder<'_> {
             clock: settings.clock,
             policy: settings.policy,
             isolation: settings.isolation,
+            failure_memory: None,
         })
     }
 }
@@ -80,7 +81,7 @@ fn required_suites(catalogue: &Catalogue, settings: &Settings) -> Result<BTreeSe
     let has_lab = catalogue.suites.iter().any(|suite| suite.implemented && suite.needs.is_some());
     // For a package without a lab, `cargo test` has one failing test instead of all suites.
     let suites = if has_lab || !settings.suite.is_empty() {
-        Selection::new(settings.suite.clone(), None)?.apply(catalogue)?
+        Selection::new(settings.suite.clone(), &[])?.apply(catalogue)?
     } else {
         Vec::new()
     };

@@ -21,7 +21,8 @@ pub struct BatchArgs {
     /// A seed is a number that determines the random choices of a run, such as the order of threads
     /// and which messages are lost. Each run gets its own seed, which is computed from the base
     /// seed. `grader` prints the base seed before the runs start. Pass that number here to repeat
-    /// the same runs. Write the seed in decimal, or in hexadecimal with the prefix `0x`.
+    /// the same runs. To repeat a single run, use `grader replay`. Write the seed in decimal, or in
+    /// hexadecimal with the prefix `0x`.
     #[arg(long, env = "GRADER_SEED", value_name = "SEED", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub seed: Option<Seed>,

@@ -17,7 +17,8 @@ pub struct GoArgs {
     pub tests: Option<PathBuf>,
     /// Run the tests with Go's race detector (Go labs only)
     ///
-    /// The race detector needs a C compiler, and makes runs several times slower.
+    /// The race detector needs a C compiler, and makes runs several times slower. For a
+    /// submission in Rust, the option has no effect.
     #[arg(long, env = "GRADER_RACE", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub race: Option<bool>,

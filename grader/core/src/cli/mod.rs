@@ -56,7 +56,7 @@ pub use list::ListArgs;
 pub use log::LogArgs;
 pub use options::{GlobalArgs, NoTests, SandboxMode, SubmissionArgs, TestArgs, WorldArgs};
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
-pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs};
+pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs, TestProgramArgs};
 pub use paths::CommandPaths;
 pub(crate) use paths::shard_file;
 pub use replay::ReplayArgs;
@@ -111,9 +111,7 @@ pub fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Cli, clap::Error>
 where
     W: Into<OsString> + Clone,
 {
-    let words: Result<Vec<_>, _> =
-        words.into_iter().map(|w| go_test_flags::translate(w.into())).collect();
-    let words = words.map_err(|reason| {
+    let words = go_test_flags::translate(words.into_iter().map(Into::into)).map_err(|reason| {
         help::command_with_grouped_help().error(ErrorKind::ArgumentConflict, reason)
     })?;
     // Arranging the help takes ten times as long as parsing, so do it only to print a message.
@@ -223,7 +221,7 @@ pub enum Command {
     Man(ManArgs),
     /// Build the program that a package's `cargo test` runs, and print its path
     #[command(hide = true)]
-    TestProgram(LinkArgs),
+    TestProgram(TestProgramArgs),
     /// Prebuild the toolkit (used by the install and release scripts)
     #[command(hide = true, subcommand)]
     Toolkit(ToolkitCommand),
@@ -284,7 +282,7 @@ mod tests {
     fn cli_accepts_aliases_such_as_failfast() {
         assert_eq!(run_args("--failfast").tests.fail_fast, Some(true));
         assert_eq!(run_args("--fail-fast").tests.fail_fast, Some(true));
-        assert_eq!(run_args("--run Election").tests.test.as_deref(), Some("Election"));
+        assert_eq!(run_args("--run Election").tests.patterns, ["Election"]);
         assert_eq!(run_args("--suite a,b --suite c").tests.suites, ["a", "b", "c"]);
     }
 

@@ -23,9 +23,10 @@ pub struct GlobalArgs {
     /// Show more detail in reports
     ///
     /// This adds the resources that each test used, and the properties (such as election safety)
-    /// that held.
+    /// that held. `grader run` also shows what the submission prints in tests that pass.
     #[arg(short, long, global = true, env = "GRADER_VERBOSE", hide_env_values = true)]
     #[arg(value_parser = BoolishValueParser::new(), conflicts_with = "quiet")]
+    #[arg(overrides_with = "verbose")]
     pub(crate) verbose: bool,
     /// Print only the failures and the final verdict
     #[arg(short, long, global = true, env = "GRADER_QUIET", hide_env_values = true)]
@@ -183,7 +184,8 @@ pub struct WorldArgs {
     ///
     /// Level 1 logs the submission's errors, warnings and info messages. Level 2 adds its debug
     /// messages, and levels 3 to 10 add its trace messages. Levels 11 and above also log the
-    /// network's messages.
+    /// network's messages. `grader run` shows the log of one passing run of each test. For a
+    /// submission in Rust, `RUST_LOG=debug` is the same as level 2.
     #[arg(long, env = "GRADER_VLEVEL", value_name = "N", hide_env_values = true)]
     pub vlevel: Option<u8>,
     /// The options that set the limits of each run.
@@ -205,21 +207,23 @@ pub struct TestArgs {
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
     #[arg(value_delimiter = ',')]
     pub(crate) suites: Vec<String>,
-    /// Run only the tests that match this regular expression
+    /// Run only the tests that match this name or regular expression (can be repeated)
     ///
     /// The expression is matched against each test's ID, such as `part3/figure8`, and against the
-    /// name that the test has in the original course.
-    #[arg(
-        long,
-        visible_alias = "run",
-        env = "GRADER_TEST",
-        value_name = "REGEX",
-        hide_env_values = true
-    )]
-    pub(crate) test: Option<String>,
+    /// name that the test has in the original course. A name that `cargo test` prints also works.
+    #[arg(long = "test", visible_alias = "run", env = "GRADER_TEST", value_name = "NAME")]
+    #[arg(hide_env_values = true)]
+    pub(crate) patterns: Vec<String>,
+    /// Leave out the tests that match this name (can be repeated)
+    ///
+    /// Give a suite, a lab, any part of a test's name, or a regular expression.
+    #[arg(long = "skip", env = "GRADER_SKIP", value_name = "NAME", hide_env_values = true)]
+    #[arg(value_delimiter = ',')]
+    pub(crate) skipped: Vec<String>,
     /// Run each test this many times [default: 1]
     ///
-    /// Each run uses a different seed, so more runs can find rarer bugs.
+    /// Each run uses a different seed, so more runs can find rarer bugs. Without this option, a
+    /// test that has failed before gets more runs.
     #[arg(long, short = 'n', env = "GRADER_COUNT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub(crate) count: Option<Count>,

@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use anyhow::Context;
 use clap::Args;
+use clap::builder::BoolishValueParser;
 
 use crate::language::Language;
 
@@ -125,4 +126,16 @@ impl FromStr for CiService {
         let names = SERVICE_NAMES.map(|(name, _)| name);
         found.map(|(_, ci)| *ci).with_context(|| format!("expected one of {}", names.join(", ")))
     }
+}
+
+/// The arguments of `grader test-program`.
+#[derive(Debug, Args)]
+pub struct TestProgramArgs {
+    /// Folder of the package
+    #[arg(default_value = ".")]
+    pub path: PathBuf,
+    /// Do not remember failed tests
+    #[arg(long, env = "GRADER_NO_HISTORY", hide = true)]
+    #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
+    pub no_history: Option<bool>,
 }

@@ -13,38 +13,39 @@ use super::{LogArgs, SubmissionArgs, WorldArgs};
 /// The arguments of `grader replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// The report or session that contains the failure to replay
+    /// The test to replay, or the report that contains the failure
     ///
-    /// Give a file that `grader run --json` wrote, or a session such as `latest` or `latest~1`. A
-    /// session is the stored result of one `grader run`. The default is the latest session that has
-    /// a failure. The replay uses the same submission and options as the failed run, unless you
-    /// override them.
-    #[arg(conflicts_with = "seed")]
+    /// Give a test, as for --test. Or give a file that `grader run --json` wrote, or a session such
+    /// as `latest` or `latest~1`. A session is the stored result of one `grader run`. The default
+    /// is the latest failure of `grader run` or `cargo test`. The replay uses the same submission
+    /// and options as the failed run, unless you override them.
+    #[arg(value_name = "TEST|REPORT")]
     pub report: Option<PathBuf>,
     /// The test to replay
     ///
-    /// With --seed, give the full ID of the test, such as `part3/figure8`. Without --seed, give a
-    /// regular expression. `grader` then chooses only among the failures of matching tests.
-    #[arg(long, value_name = "TEST", group = "named")]
+    /// The names are those of `grader run`, such as `part3/figure8` or `figure8`. Without --seed,
+    /// `grader` replays the latest failure of a matching test. If there is no such failure, the
+    /// test runs with a new seed, so that you can see what your code does.
+    #[arg(long, value_name = "TEST")]
     pub test: Option<String>,
     /// Run this scenario instead of a test (needs --seed)
     ///
     /// A scenario is a sequence of faults and client commands, in the format that `grader explore`
     /// prints. For example: 'servers 3; until 3s; 1 submit; 1.002 crash leader; 2 start'.
-    #[arg(long, value_name = "SCENARIO", conflicts_with = "report")]
-    #[arg(requires = "seed", group = "named")]
+    #[arg(long, value_name = "SCENARIO", requires = "seed")]
+    #[arg(conflicts_with_all = ["report", "test"])]
     pub scenario: Option<Scenario>,
     /// Replay failure number N of the report [default: 1]
     ///
     /// Failures are numbered from 1, in the order in which the report shows them.
     #[arg(long, value_name = "N", conflicts_with = "seed", allow_hyphen_values = true)]
     pub failure: Option<Count>,
-    /// Seed of the run to replay (needs --test or --scenario)
+    /// Seed of the run to replay (needs a test or --scenario)
     ///
     /// A seed is a number that determines the random choices of a run, such as the order of threads
     /// and which messages are lost. Each failure in a report comes with a replay command that
     /// contains its seed. Write the seed in decimal, or in hexadecimal with the prefix `0x`.
-    #[arg(long, value_name = "SEED", requires = "named", allow_hyphen_values = true)]
+    #[arg(long, value_name = "SEED", allow_hyphen_values = true)]
     pub seed: Option<Seed>,
     /// Fingerprint of the failed run, to compare the replay with
     ///

@@ -14,9 +14,9 @@ use super::{OutputArgs, SubmissionArgs, TestArgs};
 pub struct RunArgs {
     /// The suites or tests to run
     ///
-    /// A suite is a group of tests. Give a suite ID (`part2`), a lab (`raft`), or any part of a
-    /// test's name (`figure8`). `grader list` shows the names. By default, `grader` runs the tests
-    /// of every part that the submission implements.
+    /// A suite is a group of tests. Give a suite ID (`part2`), a lab (`raft`), any part of a test's
+    /// name (`figure8`), or a regular expression. `grader list` shows the names. By default,
+    /// `grader` runs the tests of every part that the submission implements.
     #[arg(value_name = "NAME", value_delimiter = ',')]
     pub names: Vec<String>,
     /// The options that select the submission.
@@ -25,6 +25,13 @@ pub struct RunArgs {
     /// The options that select the tests and control how they are run.
     #[command(flatten)]
     pub tests: TestArgs,
+    /// Repeat the tests for this long, such as `5m`
+    ///
+    /// Each test runs at least once, and each run that has started also finishes. With --failfast,
+    /// the tests stop earlier if a run fails. The time does not include the build.
+    #[arg(long = "for", value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(conflicts_with_all = ["count", "shard"])]
+    pub duration: Option<TimeSpan>,
     /// Run only the tests that did not pass last time
     ///
     /// The tests are taken from the latest `grader run` of this submission. They are run with the
@@ -61,7 +68,8 @@ pub struct RunArgs {
     /// Do not store the results in the history
     ///
     /// Normally, the results of each `grader run` are stored as a session, which `grader show`,
-    /// `grader replay` and `grader compare` can read later.
+    /// `grader replay` and `grader compare` can read later. The history also remembers failed
+    /// tests, and gives them more runs until they are fixed.
     #[arg(long, env = "GRADER_NO_HISTORY", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub no_history: Option<bool>,

@@ -5,11 +5,14 @@
 //! STORE/20261126-100348-3fa9/entry.json
 //!                            report.json
 //!                            part2.re-election-4711.timeline
+//! STORE/failures-1b0c52aa74e9d3f6.json
 //! ```
+//!
+//! The last file is the [`FailureMemory`] of one package, which `cargo test` also updates.
 //!
 //! A session's folder is created atomically, so any number of `grader` processes can save sessions
 //! at the same time. Saving a session also removes the sessions that exceed the age or count limit.
-//! Files that do not belong to a session are never removed.
+//! Files that `grader` did not write are never removed.
 
 mod name;
 mod prune;
@@ -26,7 +29,9 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use reports::model::{SuiteReport, TestReport, Totals};
 use reports::{Report, TestVerdict};
+use runner::failure_memory::FailureMemory;
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -37,6 +42,9 @@ pub(crate) use prune::Retention;
 /// file.
 const ENTRY_FILE: &str = "entry.json";
 const REPORT_FILE: &str = "report.json";
+
+/// Name prefix of the files that remember the failed tests of a package.
+const FAILURES_PREFIX: &str = "failures-";
 
 /// Name prefix of session folders that are still being written.
 const UNFINISHED_PREFIX: &str = ".new-";
@@ -129,6 +137,25 @@ impl HistoryStore {
     pub fn read_report(&self, entry: &SessionSummary) -> Result<Report> {
         let file = self.folder.join(&entry.id).join(REPORT_FILE);
         Report::read(&file).map_err(|error| Stop::new(SETUP, error.to_string()))
+    }
+
+    /// Returns the memory for the failed tests of the package in the folder `package`.
+    pub fn failure_memory(&self, package: &Path) -> FailureMemory {
+        let package = package.canonicalize().unwrap_or_else(|_| package.to_owned());
+        let hash = xxh3_64(package.as_os_str().as_encoded_bytes());
+        FailureMemory(
+            files::absolute(&self.folder).join(format!("{FAILURES_PREFIX}{hash:016x}.json")),
+        )
+    }
+
+    /// Returns the memories of all packages.
+    pub fn failure_memories(&self) -> Vec<FailureMemory> {
+        let is_memory = |entry: &walk::Entry| {
+            let name = entry.name().to_string_lossy();
+            let hash = name.strip_circumfix(FAILURES_PREFIX, ".json");
+            hash.is_some_and(|hash| hash.len() == 16 && u64::from_str_radix(hash, 16).is_ok())
+        };
+        walk::entries(&self.folder).filter(is_memory).map(|file| FailureMemory(file.path)).collect()
     }
 
     /// Returns the folder in which the sessions are stored.

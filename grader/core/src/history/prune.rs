@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::time::{Duration, SystemTime};
 
 use confine::walk;
@@ -31,7 +32,7 @@ const MAX_UNFINISHED_AGE: Duration = Duration::from_hours(24);
 
 impl HistoryStore {
     /// Removes the sessions that are too old at the time `now`, and the oldest sessions beyond the
-    /// count limit.
+    /// count limit. Also forgets the failures of packages that were not tested within the age limit.
     ///
     /// # Errors
     /// Fails if a session cannot be removed.
@@ -44,6 +45,11 @@ impl HistoryStore {
             *count += 1;
             if *count > self.retention.max_sessions || entry.started < cutoff {
                 self.remove(&entry)?;
+            }
+        }
+        for memory in self.failure_memories() {
+            if fs::metadata(&memory.0).is_ok_and(|file| file.mtime() < cutoff.as_second()) {
+                memory.forget()?;
             }
         }
         self.remove_unfinished()

@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 
 use protocol::{Isolation, Limits};
+use reports::TestVerdict;
 use reports::model::TestReport;
 use reports::units::{count, plural};
-use reports::{TestVerdict, replay};
 
+use super::memory::parse_replay;
 use super::submission::Source;
 use super::{BaseConfig, TestPlan};
+use crate::cli::TestArgs;
 use crate::cli::values::{Count, Seed};
-use crate::cli::{self, Command, TestArgs};
 use crate::exit::{Result, Stop};
 use crate::terminal;
 
@@ -53,14 +54,19 @@ pub(super) fn plan_rerun(
         ));
         return TestPlan::new(args, &base.settings);
     }
-    let undetermined =
-        not_passed().filter(|test| test.verdict == TestVerdict::Undetermined).count() as u64;
-    if undetermined > 0 {
-        let (failed, undetermined) =
-            (plural(rerun_ids.len() as u64 - undetermined, "test"), count(undetermined));
+    let tests_without_failure =
+        || not_passed().filter(|test| test.verdict == TestVerdict::Undetermined);
+    let not_run = tests_without_failure().filter(|test| test.runs + test.errors == 0).count();
+    let undetermined = tests_without_failure().count() - not_run;
+    let others = [(not_run, "did not run"), (undetermined, "had the verdict `undetermined`")];
+    let others = others.iter().filter(|(tests, _)| *tests > 0);
+    let others: Vec<_> =
+        others.map(|(tests, text)| format!("{} {text}", count(*tests as u64))).collect();
+    if !others.is_empty() {
+        let failed = plural((rerun_ids.len() - not_run - undetermined) as u64, "test");
         terminal::tell(&format!(
-            "in the latest session, {failed} failed and {undetermined} had the verdict \
-             `undetermined`. All of these tests will run again\n"
+            "in the latest session, {failed} failed and {}. All of these tests will run now\n",
+            others.join(" and ")
         ));
     }
     args.batch.seed = args.batch.seed.or(Some(Seed(report.seed.0)));
@@ -89,9 +95,5 @@ pub(super) fn plan_rerun(
 /// Returns the limits that overrode the defaults of `test` in the earlier session. They are parsed
 /// from the replay command of the test's first failure.
 fn earlier_limits(test: &TestReport) -> Option<Limits> {
-    let words = replay::words(&test.failures.first()?.replay)?;
-    match cli::parse(words).ok()?.command {
-        Command::Replay(args) => Some(args.world.limits.0),
-        _ => None,
-    }
+    Some(parse_replay(&test.failures.first()?.replay)?.world.limits.0)
 }

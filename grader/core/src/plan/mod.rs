@@ -8,6 +8,9 @@ pub mod isolation;
 pub mod jobs;
 pub mod late;
 pub mod limits;
+pub mod memory;
+mod mistaken_seed;
+mod run;
 pub mod scoring;
 pub mod search;
 pub mod seeds;
@@ -28,9 +31,10 @@ use grader_go::build::GoBuilder;
 use grader_go::date::StartDate;
 use protocol::{Catalogue, SuiteKind};
 use reports::Shard;
+use runner::rust_log::RustLog;
 
 use crate::cli::values::{CacheSize, Count, ExploreLimit, Seed};
-use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs, shard_file};
+use crate::cli::{GlobalArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
 use crate::history::HistoryStore;
@@ -41,8 +45,8 @@ use crate::terminal::{self, Detail, ProgressMode};
 use command::ServerSpec;
 use environment::RunEnvironment;
 use jobs::Jobs;
-use scoring::ScoringRules;
-use select::{Coverage, Selection};
+pub use run::RunPlan;
+use select::Selection;
 use submission::{GoPackage, Source};
 use toolkit::Toolkit;
 
@@ -199,6 +203,8 @@ impl BaseConfig {
         if let Some(package) = source.go_package() {
             return Ok(GoPackage { race: detect_races, ..package.clone() }.into());
         }
+        // Safe Rust has no data races, so `--race` has nothing to add.
+        let detect_races = detect_races && source.package().is_none();
         match [(detect_races, "--race"), (args.go.tests.is_some(), "--tests")]
             .iter()
             .find(|(is_set, _)| *is_set)
@@ -317,36 +323,6 @@ impl BaseConfig {
     }
 }
 
-/// The resolved options of `grader run`.
-#[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub struct RunPlan {
-    /// The submission from which the test program is built.
-    pub source: Source,
-    /// The tests to run, and the options for running them.
-    pub tests: TestPlan,
-    /// The rules for awarding points.
-    pub scoring: ScoringRules,
-    /// The file to which a shard writes its results. `None` if the session is not sharded.
-    pub part_file: Option<PathBuf>,
-    /// Folder for the logs of failed runs, if the user specified one.
-    pub logs: Option<PathBuf>,
-    /// Wall-clock time limit for the session, or `None` for no limit. The build of the toolkit is
-    /// counted only if the result goes to a grading platform.
-    pub session_time: Option<Duration>,
-    /// Whether the session is saved in the history.
-    pub saves_history: bool,
-    /// Whether to stop after building, without running any test (`--no-run`).
-    pub no_run: bool,
-    /// Whether frequent failures of a Go lab are confirmed by running the test again on the real
-    /// clock.
-    pub confirms_failures: bool,
-    /// Whether a lab in Go is judged by tests that its author has chosen.
-    pub uses_submitted_tests: bool,
-    /// Notes on how the submission was assembled from the uploaded files.
-    pub notes: Vec<String>,
-}
-
 /// The tests to run, and the options for running them.
 #[derive(Clone, Debug)]
 pub struct TestPlan {
@@ -369,63 +345,6 @@ pub struct TestPlan {
     pub environment: RunEnvironment,
 }
 
-impl RunPlan {
-    /// Resolves the flags of `grader run` and the settings into a plan.
-    pub fn new(
-        mut args: RunArgs,
-        source: Source,
-        base: &BaseConfig,
-        gives_points: bool,
-    ) -> Result<Self> {
-        let settings = &base.settings;
-        let is_own_code = isolation::is_own_code(&source, &args.submission, settings);
-        args.tests.names = args.names;
-        let no_run = args.tests.no_run;
-        let shard = args.shard.validated_shard(args.tests.batch.seed.or(settings.seed))?;
-        let mut tests = if args.rerun_failed {
-            failed::plan_rerun(args.tests, &source, base)?
-        } else {
-            TestPlan::new(args.tests, settings)?
-        };
-        tests.shard = shard.unwrap_or(Shard::ALL);
-        let scoring = ScoringRules::new(settings)?;
-        tests.selection.unmentioned = base.tests_to_hide();
-        tests.selection.is_other_language = source.package().is_none();
-        tests.selection.coverage = if gives_points {
-            Coverage::ForPoints
-        } else if protocol::is_ci() || shard.is_some() || scoring.has_point_settings {
-            Coverage::StartedLabs
-        } else {
-            Coverage::MainContracts
-        };
-        let is_for_points = gives_points || scoring.has_point_settings || shard.is_some();
-        let uses_submitted_tests = test_source::uses_submitted_tests(
-            &source,
-            &args.submission,
-            &tests.selection,
-            base,
-            is_for_points,
-        )?;
-        if is_own_code && !is_for_points {
-            tests.environment.mark_trusted();
-        }
-        isolation::validate(tests.environment.isolation, &source)?;
-        Ok(Self {
-            source,
-            scoring,
-            tests,
-            part_file: shard.map(|shard| shard_file(shard, args.part.as_ref())),
-            logs: args.logs.or_else(|| settings.logs.clone()),
-            session_time: args.session_time.or(settings.session_time).map(|time| time.0),
-            saves_history: !args.no_history.unwrap_or(settings.history.off),
-            no_run,
-            uses_submitted_tests,
-            notes: Vec::new(),
-            confirms_failures: args.confirm || gives_points,
-        })
-    }
-}
-
 impl TestPlan {
     /// Resolves the test flags and the settings into a plan. A flag overrides the corresponding
     /// setting.
@@ -434,16 +353,17 @@ impl TestPlan {
         environment
             .limits
             .set_suite_time_limit(args.suite_time_limit.or(settings.suite_time_limit));
-        let (mut suites, mut test) = (args.suites, args.test);
+        let TestArgs { mut suites, mut patterns, skipped, .. } = args;
         if args.names.is_empty() {
             suites = if suites.is_empty() { settings.suite.clone() } else { suites };
-            test = test.or_else(|| settings.test.clone());
+            patterns.extend(settings.test.clone().filter(|_| patterns.is_empty()));
         }
         let explore = args.explore.or(settings.explore);
-        let selection = Selection::new(suites, test.as_deref())?;
+        let selection = Selection::new(suites, &patterns)?;
         Ok(Self {
             selection: Selection {
                 names: args.names,
+                skipped,
                 includes_exploration: explore.is_some(),
                 ..selection
             },
@@ -498,6 +418,13 @@ impl TestPlan {
         }
         Ok(())
     }
+}
+
+/// Returns the verbosity that `RUST_LOG` asks for, if `source` is a Rust package.
+pub fn rust_log_level(source: &Source) -> Option<u8> {
+    let RustLog { vlevel, note } = source.package().and(RustLog::from_environment())?;
+    note.inspect(|note| terminal::tell(&format!("{note}\n")));
+    Some(vlevel)
 }
 
 /// Returns the specified base seed, or generates a random one. A generated seed has at most ten

@@ -1,11 +1,16 @@
 //! Selects the tests in the catalogue that match the user's request.
 
+mod filter;
+pub mod name;
+
 use std::collections::BTreeSet;
 
-use protocol::{Catalogue, SuiteInfo, SuiteKind, TestInfo};
+use protocol::{Catalogue, SuiteInfo, TestInfo};
 use regex_lite::Regex;
 use reports::remarks;
 
+use self::filter::Filter;
+use self::name::Name;
 use super::scoring::TestPatterns;
 use crate::exit::{NO_TESTS, Result, Stop};
 use crate::lab::{Lab, Labs, NETWORK_SUITE};
@@ -15,15 +20,16 @@ use crate::terminal;
 /// The criteria by which the user selected tests.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
-    /// Suite IDs, lab names or substrings of test names. An empty list does not restrict the
+    /// The [names](Name) that were given without an option. An empty list does not restrict the
     /// selection.
     pub names: Vec<String>,
     /// IDs of the selected suites. If the list is empty, the other criteria and the defaults decide
     /// which suites are selected.
     pub suites: Vec<String>,
-    /// Regular expression that must match a test's ID, or the name that the test has in its
-    /// original course.
-    pub test_pattern: Option<Regex>,
+    /// The values of `--test`. If there are any, a test must match one of them.
+    pub patterns: Vec<Regex>,
+    /// The names of the tests to leave out.
+    pub skipped: Vec<String>,
     /// Full test IDs to which the selection is restricted. `None` means no restriction.
     pub only_ids: Option<BTreeSet<String>>,
     /// Whether to run the exploration suites, regardless of the other criteria.
@@ -57,14 +63,23 @@ pub enum Coverage {
 
 impl Selection {
     /// Creates a selection from the values of the flags `--suite` and `--test`.
-    pub fn new(suites: Vec<String>, test: Option<&str>) -> Result<Self> {
-        let test = test.map(Regex::new).transpose().map_err(|error| {
-            let pattern = test.unwrap_or_default();
-            Stop::usage(format!(
-                "the `--test` pattern {pattern:?} is not a valid regular expression: {error}"
-            ))
-        })?;
-        Ok(Self { suites, test_pattern: test, ..Self::default() })
+    pub fn new(suites: Vec<String>, tests: &[String]) -> Result<Self> {
+        let parse = |pattern: &String| {
+            Regex::new(pattern).map_err(|error| {
+                Stop::usage(format!(
+                    "the `--test` pattern {pattern:?} is not a valid regular expression: {error}"
+                ))
+            })
+        };
+        let patterns = tests.iter().map(parse).collect::<Result<_>>()?;
+        Ok(Self { suites, patterns, ..Self::default() })
+    }
+
+    /// Describes the values of `--test` and `--skip` in one line.
+    pub fn describe_patterns(&self) -> String {
+        let patterns: Vec<&str> = self.patterns.iter().map(Regex::as_str).collect();
+        let skipped = self.skipped.iter().map(|name| format!(" --skip {name}"));
+        (patterns.join("|") + &skipped.collect::<String>()).trim_prefix(" ").to_owned()
     }
 
     /// Returns whether the user requested suites or tests by name.
@@ -74,120 +89,7 @@ impl Selection {
 
     /// Returns whether the selection is restricted by names, by a pattern or by a list of test IDs.
     pub fn is_restricted(&self) -> bool {
-        self.has_explicit_names() || self.test_pattern.is_some() || self.only_ids.is_some()
-    }
-
-    /// Returns whether tests of `suite` can be selected. Source checks, explorations and the
-    /// toolkit's own tests are selected only on request.
-    fn allows_suite(&self, suite: &SuiteInfo) -> bool {
-        let is_default = suite.kind == SuiteKind::Runs && !is_toolkit_suite(suite);
-        match self.suites.as_slice() {
-            _ if self.must_explore(suite) => true,
-            // An exploration suite without `needs` tests a lab in Go. Select such a suite only if
-            // it is requested by name. Otherwise, a course's pattern for its own Go tests could
-            // start the exploration by accident.
-            [] if suite.kind == SuiteKind::Explores && suite.needs.is_none() => {
-                let names = self.names.iter().map(String::as_str);
-                let mut names = names.chain(self.test_pattern.as_ref().map(Regex::as_str));
-                names.any(|name| {
-                    contains_ignore_case(name, &suite.id)
-                        || contains_ignore_case(name, "any-scenario")
-                })
-            }
-            [] => is_default || self.test_pattern.is_some() || !self.names.is_empty(),
-            suite_names => suite_names.iter().any(|name| is_suite_id(suite, name)),
-        }
-    }
-
-    fn must_explore(&self, suite: &SuiteInfo) -> bool {
-        self.includes_exploration && suite.kind == SuiteKind::Explores
-    }
-
-    /// Returns whether `test` passes the `only_ids` and `test_pattern` filters. Does not check the
-    /// test's suite.
-    fn allows_test(&self, test: &TestInfo) -> bool {
-        self.only_ids.as_ref().is_none_or(|only_ids| only_ids.contains(&test.id))
-            && self
-                .test_pattern
-                .as_ref()
-                .is_none_or(|regex| regex.is_match(&test.id) || regex.is_match(&test.course_name))
-    }
-
-    /// Returns whether `self.names` is empty or contains a name that selects `test` of `suite`.
-    ///
-    /// A suite ID selects only that suite, and a lab name selects only the suites of that lab, even
-    /// if the names of other tests contain the same string.
-    fn matches_names(&self, catalogue: &Catalogue, suite: &SuiteInfo, test: &TestInfo) -> bool {
-        let selects_test =
-            |name: &String| match catalogue.suites.iter().find(|suite| is_suite_id(suite, name)) {
-                Some(named_suite) => named_suite.id == suite.id,
-                None if catalogue.suites.iter().any(|suite| belongs_to_lab(suite, name)) => {
-                    let is_counted = suite.implemented && self.coverage != Coverage::ForPoints;
-                    belongs_to_lab(suite, name) && (is_counted || self.is_required(suite))
-                }
-                None => {
-                    let is_match = |test: &TestInfo| test_name_contains(test, name);
-                    is_match(test) && self.is_meant(catalogue, suite, name, is_match)
-                }
-            };
-        self.names.is_empty() || self.names.iter().any(selects_test)
-    }
-
-    /// Returns whether a complete solution of the lab must implement `suite`.
-    fn is_required(&self, suite: &SuiteInfo) -> bool {
-        let needs_rust = Labs::all().iter().any(|lab| lab.starter.only_in_rust.contains(&suite.id));
-        let is_impossible = needs_rust && self.is_other_language;
-        !is_optional(suite) && (!is_impossible || self.coverage == Coverage::ForPoints)
-    }
-
-    /// Returns whether the user means the tests of `suite` with `text`, a substring or pattern that
-    /// matches them. `is_match` applies `text` to a test.
-    ///
-    /// A word such as `concurrent` also matches tests of other labs, which must not fail a
-    /// submission of this lab.
-    fn is_meant(
-        &self,
-        catalogue: &Catalogue,
-        suite: &SuiteInfo,
-        text: &str,
-        is_match: impl Fn(&TestInfo) -> bool,
-    ) -> bool {
-        let is_implemented = |suite: &&SuiteInfo| {
-            suite.implemented && !is_toolkit_suite(suite) && self.allows_suite(suite)
-        };
-        let mut implemented_tests =
-            catalogue.suites.iter().filter(is_implemented).flat_map(|suite| &suite.tests);
-        let mut words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
-        suite.implemented
-            || self.coverage == Coverage::ForPoints
-            || !self.suites.is_empty()
-            || self.is_expected(catalogue, suite)
-            || words.any(|word| is_suite_id(suite, word))
-            || !implemented_tests.any(|test| is_match(test) && self.allows_test(test))
-    }
-
-    /// Returns whether the submission should implement `suite`, because it has started the suite's
-    /// lab. See [`Coverage`].
-    fn is_expected(&self, catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
-        let labs = Labs::all().iter();
-        let mut labs = labs.filter(|lab| lab.has_suite(suite) && lab.is_implemented(catalogue));
-        labs.any(|lab| match self.coverage {
-            Coverage::MainContracts => suite.tests_kind(&lab.contracts[0]),
-            _ => self.is_required(suite),
-        })
-    }
-
-    /// Returns whether `suite` passes the criteria that apply to a whole suite.
-    fn covers(&self, catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
-        match &self.test_pattern {
-            _ if suite.implemented || self.has_explicit_names() || self.only_ids.is_some() => true,
-            Some(pattern) => self.is_meant(catalogue, suite, pattern.as_str(), |_| true),
-            None => match self.coverage {
-                Coverage::ForPoints => !is_unattempted(catalogue, suite),
-                Coverage::Everything => !is_unrelated(catalogue, suite),
-                _ => self.must_explore(suite) || self.is_meant(catalogue, suite, "", |_| true),
-            },
-        }
+        self.has_explicit_names() || !self.patterns.is_empty() || self.only_ids.is_some()
     }
 
     /// Returns the selected suites in catalogue order, each with only its selected tests. Returns
@@ -196,6 +98,7 @@ impl Selection {
         let expanded = self.expand_short_names(catalogue)?;
         expanded.check_suites(catalogue)?;
         expanded.check_names(catalogue)?;
+        expanded.check_patterns(catalogue)?;
         expanded.check_rerun_ids(catalogue)?;
         let suites = expanded.select(catalogue);
         if suites.is_empty() { Err(expanded.no_tests_error(catalogue)) } else { Ok(suites) }
@@ -207,9 +110,9 @@ impl Selection {
     /// refers to another lab. A mistyped name therefore does not trigger a build.
     pub fn is_covered_by(&self, catalogue: &Catalogue) -> bool {
         let name_check = self.check_suites(catalogue).and_then(|()| self.check_names(catalogue));
+        let name_check = name_check.and_then(|()| self.check_patterns(catalogue));
         let names = self.names.iter().chain(&self.suites).chain(self.only_ids.iter().flatten());
-        let mut names =
-            names.map(String::as_str).chain(self.test_pattern.as_ref().map(Regex::as_str));
+        let mut names = names.map(String::as_str).chain(self.patterns.iter().map(Regex::as_str));
         (name_check.is_ok() && !self.select(catalogue).is_empty())
             || (self.is_restricted() && !names.any(|name| mentions_unbuilt_lab(name, catalogue)))
     }
@@ -219,14 +122,19 @@ impl Selection {
     pub fn check(&self, catalogue: &Catalogue) -> Result<()> {
         self.check_suites(catalogue)?;
         self.check_names(catalogue)?;
-        let mut tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
-        let matches_nothing = self.only_ids.is_none() && !tests.any(|test| self.allows_test(test));
-        if matches_nothing { Err(self.no_tests_error(catalogue)) } else { Ok(()) }
+        self.check_patterns(catalogue)
     }
 
-    /// Prints a warning if two consecutive names together form a suite ID, as in
-    /// `grader run part 2`.
-    pub fn warn_of_split_name(&self, catalogue: &Catalogue) {
+    /// Prints a warning if a skipped name matches no test, or if two consecutive names together
+    /// form a suite ID, as in `grader run part 2`.
+    pub fn warn_of_likely_mistakes(&self, catalogue: &Catalogue) {
+        for name in &self.skipped {
+            if Name::from_word(name, catalogue).is_none() && !mentions_unbuilt_lab(name, catalogue)
+            {
+                let hint = hint(name, all_names(&self.mentionable_suites(catalogue)));
+                terminal::warn(&format!("`--skip {name}` matches no test{hint}"));
+            }
+        }
         for [first, second] in self.names.array_windows() {
             let joined_name = format!("{first}{second}");
             if catalogue.suites.iter().any(|suite| is_suite_id(suite, &joined_name)) {
@@ -296,34 +204,19 @@ impl Selection {
                 }
             }
         }
-        let names = self
-            .names
-            .iter()
-            .flat_map(|name| matching_ids(name, true).unwrap_or_else(|| vec![name.clone()]));
-        Ok(Self { suites, names: names.collect(), ..self.clone() })
+        let expand_lab =
+            |name: &String| matching_ids(name, true).unwrap_or_else(|| vec![name.clone()]);
+        let skipped = self.skipped.iter().flat_map(expand_lab).collect();
+        Ok(Self {
+            suites,
+            names: self.names.iter().flat_map(expand_lab).collect(),
+            skipped,
+            ..self.clone()
+        })
     }
 
     fn select(&self, catalogue: &Catalogue) -> Vec<SuiteInfo> {
-        catalogue
-            .suites
-            .iter()
-            .filter(|suite| self.allows_suite(suite))
-            .filter(|suite| self.covers(catalogue, suite))
-            .map(|suite| SuiteInfo {
-                tests: suite
-                    .tests
-                    .iter()
-                    .filter(|test| {
-                        self.must_explore(suite)
-                            || (self.matches_names(catalogue, suite, test)
-                                && self.allows_test(test))
-                    })
-                    .cloned()
-                    .collect(),
-                ..suite.clone()
-            })
-            .filter(|suite| !suite.tests.is_empty())
-            .collect()
+        Filter::new(self, catalogue).suites()
     }
 
     /// Returns the suites and tests of `catalogue` that a message may mention.
@@ -353,19 +246,8 @@ impl Selection {
 
     /// Returns an error if `self.names` contains a name that matches no lab, suite or test.
     fn check_names(&self, catalogue: &Catalogue) -> Result<()> {
-        let is_known = |name: &&String| {
-            all_names(&catalogue.suites).any(|known_name| contains_ignore_case(known_name, name))
-                || catalogue.suites.iter().any(|suite| belongs_to_lab(suite, name))
-        };
-        match self.names.iter().find(|name| !is_known(name)) {
+        match self.names.iter().find(|name| Name::from_word(name, catalogue).is_none()) {
             None => Ok(()),
-            Some(pattern) if pattern.contains(['*', '^', '$', '[', '|', '?']) => Err(Stop::new(
-                NO_TESTS,
-                format!(
-                    "no suite or test has `{pattern}` in its name. To select tests with a regular \
-                     expression, use `--test`, as in `grader run --test '^part[12]/'`"
-                ),
-            )),
             Some(unknown) => Err(Stop::new(
                 NO_TESTS,
                 format!(
@@ -374,6 +256,15 @@ impl Selection {
                     hint(unknown, all_names(&self.mentionable_suites(catalogue)))
                 ),
             )),
+        }
+    }
+
+    /// Returns an error if a pattern matches no test.
+    fn check_patterns(&self, catalogue: &Catalogue) -> Result<()> {
+        let is_unknown = |regex: &&Regex| Name::from_pattern(regex, catalogue).is_none();
+        match self.patterns.iter().find(is_unknown) {
+            None => Ok(()),
+            Some(regex) => Err(self.pattern_error(regex.as_str(), catalogue)),
         }
     }
 
@@ -400,41 +291,46 @@ impl Selection {
 
     /// Builds the error for a selection that matches no test, with a hint on how to select tests.
     fn no_tests_error(&self, catalogue: &Catalogue) -> Stop {
-        let suites = self.mentionable_suites(catalogue);
-        let allowed_suites =
-            suites.iter().filter(|suite| self.suites.is_empty() || self.allows_suite(suite));
-        let tests: Vec<&TestInfo> = allowed_suites.flat_map(|suite| &suite.tests).collect();
-        let Some(regex) = &self.test_pattern else {
-            let message = match (self.names.as_slice(), self.only_ids.is_some()) {
-                _ if catalogue.suites.is_empty() => "the test program contains no tests".to_owned(),
-                ([], _) => "none of the selected tests failed in the latest session. Run the \
-                            command again without `--rerun-failed`"
-                    .to_owned(),
-                (names, false) => format!(
-                    "no test in the selected suites ({}) has `{}` in its name. To run several \
-                     suites, use `grader run {}`",
-                    self.suites.join(", "),
-                    names.join("` or `"),
-                    [&self.suites[..], names].concat().join(" "),
-                ),
-                (names, true) => format!(
-                    "no test with `{}` in its name failed in the latest session. Run the command \
-                     again without `--rerun-failed`",
-                    names.join("` or `")
-                ),
-            };
-            return Stop::new(NO_TESTS, message);
+        let without_skipping = Self { skipped: Vec::new(), ..self.clone() };
+        let message = match (self.names.as_slice(), self.only_ids.is_some()) {
+            _ if catalogue.suites.is_empty() => "the test program contains no tests".to_owned(),
+            _ if !without_skipping.select(catalogue).is_empty() => {
+                "`--skip` leaves out all selected tests. Skip fewer tests".to_owned()
+            }
+            _ if !self.patterns.is_empty() => {
+                return self.pattern_error(&without_skipping.describe_patterns(), catalogue);
+            }
+            ([], _) => "none of the selected tests failed in the latest session. Run the command \
+                        again without `--rerun-failed`"
+                .to_owned(),
+            (names, false) => format!(
+                "no test in the selected suites ({}) has `{}` in its name. To run several suites, \
+                 use `grader run {}`",
+                self.suites.join(", "),
+                names.join("` or `"),
+                [&self.suites[..], names].concat().join(" "),
+            ),
+            (names, true) => format!(
+                "no test with `{}` in its name failed in the latest session. Run the command again \
+                 without `--rerun-failed`",
+                names.join("` or `")
+            ),
         };
+        Stop::new(NO_TESTS, message)
+    }
+
+    /// Builds the error for a `pattern` that matches no test of the selected suites.
+    fn pattern_error(&self, pattern: &str, catalogue: &Catalogue) -> Stop {
+        let suites = self.mentionable_suites(catalogue);
+        let filter = Filter::new(self, catalogue);
+        let allowed_suites =
+            suites.iter().filter(|suite| self.suites.is_empty() || filter.allows_suite(suite));
+        let tests: Vec<&TestInfo> = allowed_suites.flat_map(|suite| &suite.tests).collect();
         let names = tests.iter().flat_map(|test| [test.id.as_str(), test.course_name.as_str()]);
         let ids: Vec<&str> = tests.iter().map(|test| test.id.as_str()).collect();
-        Stop::new(
-            NO_TESTS,
-            format!(
-                "no test matches the pattern `{regex}`{}. {}",
-                hint(regex.as_str(), names),
-                available_tests_hint(&ids)
-            ),
-        )
+        let hint = hint(pattern, names);
+        let available = available_tests_hint(&ids);
+        Stop::new(NO_TESTS, format!("no test matches the pattern `{pattern}`{hint}. {available}"))
     }
 }
 
@@ -467,38 +363,10 @@ pub fn is_optional(suite: &SuiteInfo) -> bool {
     Labs::all().iter().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
 }
 
-/// Returns whether the submission makes no attempt at `suite`. An optional suite is unattempted if
-/// the submission does not implement the suite. A required suite is unattempted if the submission
-/// implements another lab, but no part of this suite's lab.
-fn is_unattempted(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
-    if is_optional(suite) {
-        return !suite.implemented;
-    }
-    let is_implemented = |lab: &Lab| lab.is_implemented(catalogue);
-    let mut suite_labs = Labs::all().iter().filter(|lab| lab.has_suite(suite)).peekable();
-    suite_labs.peek().is_some()
-        && !suite_labs.any(is_implemented)
-        && Labs::all().iter().any(is_implemented)
-}
-
-/// Returns whether `suite` is unrelated to a course that defines its own labs. An unrelated suite
-/// belongs to a built-in lab that the course's labs do not extend and that the submission does not
-/// implement.
-fn is_unrelated(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
-    Labs::course_labs()
-        .is_some_and(|course_labs| !course_labs.with_bases().any(|lab| lab.has_suite(suite)))
-        && Labs::built_in().iter().any(|lab| lab.has_suite(suite) && !lab.is_implemented(catalogue))
-}
-
 /// Returns the names of the labs that `suites` belong to.
 pub fn lab_names(suites: &[SuiteInfo]) -> Vec<&'static str> {
     let labs = Labs::all().iter().filter(|lab| suites.iter().any(|suite| lab.has_suite(suite)));
     labs.map(|lab| lab.name).collect()
-}
-
-/// Returns whether `suite` belongs to the lab called `name`. Case is ignored.
-fn belongs_to_lab(suite: &SuiteInfo, name: &str) -> bool {
-    Labs::all().iter().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has_suite(suite))
 }
 
 /// Returns whether a word in `text` refers to a built-in lab that is missing from `catalogue`,
@@ -520,17 +388,6 @@ fn is_toolkit_suite(suite: &SuiteInfo) -> bool {
     suite.id == NETWORK_SUITE && split_go_suite_id(suite).is_none()
 }
 
-/// Returns whether `word` occurs in the ID of `test`, or in the name that the test has in its
-/// original course.
-fn test_name_contains(test: &TestInfo, word: &str) -> bool {
-    contains_ignore_case(&test.id, word) || contains_ignore_case(&test.course_name, word)
-}
-
-/// Returns whether `name` contains `part`, ignoring ASCII case.
-fn contains_ignore_case(name: &str, part: &str) -> bool {
-    name.to_ascii_lowercase().contains(&part.to_ascii_lowercase())
-}
-
 /// Maximum number of test IDs that an error message lists.
 const MAX_LISTED_TESTS: usize = 12;
 
@@ -550,7 +407,7 @@ mod tests {
     fn test_filter_selects_labs_by_suite_name_but_not_by_other_words() {
         assert_eq!(Selection::from_name("Part2/rpc").labs(), Some(vec!["raft"]));
         let two_suites =
-            Selection::new(vec!["4b".into(), "bank".into()], Some("a")).expect("valid");
+            Selection::new(vec!["4b".into(), "bank".into()], &["a".into()]).expect("valid");
         assert_eq!(two_suites.labs(), Some(vec!["raft", "bank"]));
         assert_eq!(
             [Selection::from_name("leader").labs(), Selection::default().labs()],
@@ -573,8 +430,8 @@ mod tests {
             ("raft-plus", true),
         ] {
             let by_name = Selection { names: vec![name.into()], ..Selection::default() };
-            let by_suite = Selection::new(vec![name.into()], None).expect("valid");
-            let by_pattern = Selection::new(Vec::new(), Some(name)).expect("valid");
+            let by_suite = Selection::new(vec![name.into()], &[]).expect("valid");
+            let by_pattern = Selection::new(Vec::new(), &[name.into()]).expect("valid");
             for selection in [by_name, by_suite, by_pattern] {
                 assert_eq!(!selection.is_covered_by(&catalogue), builds, "{selection:?}");
             }

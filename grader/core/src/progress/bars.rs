@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::time::Duration;
 
 use console::truncate_str;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState};
@@ -35,10 +36,14 @@ impl ProgressBars {
         let screen = MultiProgress::new();
         let ids = || session.tests.iter().map(|test| test.id.as_str());
         let width = ids().map(str::len).max().unwrap_or(0);
-        let test_style =
-            style(&format!("{{prefix:{width}}} {{bar:10}} {{pos}}/{{len}} {{wide_msg}}"));
+        let duration = session.added.duration();
+        let counter = |width| match duration {
+            Some(_) => "{pos}".to_owned(),
+            None => format!("{{bar:{width}}} {{pos}}/{{len}}"),
+        };
+        let test_style = style(&format!("{{prefix:{width}}} {} {{wide_msg}}", counter(10)));
         let bar = |(test, id): (usize, &str)| {
-            let widget = match session.planned_runs(test) {
+            let widget = match session.max_runs(test).unwrap_or(u64::MAX) {
                 // Hide the bar, because other shards execute all runs of this test.
                 0 => ProgressBar::hidden(),
                 runs => screen.add(ProgressBar::new(runs).with_style(test_style.clone())),
@@ -48,8 +53,12 @@ impl ProgressBars {
         };
         let fits = session.tests.len() <= MAX_TEST_BARS;
         let tests = if fits { ids().enumerate().map(bar).collect() } else { Vec::new() };
-        let total_style = style("{spinner} {bar:20} {pos}/{len} runs{left} {wide_msg}");
-        total.set_style(total_style.with_key("left", write_time_left));
+        let total_style = style(&format!("{{spinner}} {} runs{{left}} {{wide_msg}}", counter(20)));
+        let write_left = move |state: &ProgressState, text: &mut dyn fmt::Write| {
+            let left = duration.map_or(state.eta(), |time| time.saturating_sub(state.elapsed()));
+            write_time_left(left, state, text);
+        };
+        total.set_style(total_style.with_key("left", write_left));
         let total = RunBar { widget: screen.add(total.clone()), failed: 0 };
         let latest_run = screen.add(ProgressBar::new_spinner());
         latest_run.set_style(style(&format!("{:LATEST_INDENT$}{{wide_msg}}", "")));
@@ -85,9 +94,8 @@ impl Drop for ProgressBars {
     }
 }
 
-/// Writes the estimated remaining time to `text`. Writes nothing if there is no estimate yet.
-fn write_time_left(state: &ProgressState, text: &mut dyn fmt::Write) {
-    let left = state.eta();
+/// Writes the estimated remaining time `left` to `text`. Writes nothing before the first result.
+fn write_time_left(left: Duration, state: &ProgressState, text: &mut dyn fmt::Write) {
     if state.pos() > 0 && !left.is_zero() {
         let left = match left.as_secs() {
             seconds @ 0..=99 => format!("{} s", seconds.max(1)),

@@ -4,6 +4,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `bars` | draws the progress bars of `grader run` |
+//! | `run_output` | shows the output of runs that pass |
 //! | `status` | lists the active runs on request |
 //! | `key_listener` | detects the key press that requests this list |
 //!
@@ -13,6 +14,7 @@
 
 mod bars;
 mod key_listener;
+mod run_output;
 mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,26 +30,38 @@ use reports::{Overrun, RunOutcome, TestVerdict};
 
 use self::bars::ProgressBars;
 use self::key_listener::KeyListener;
+pub use self::run_output::PassedOutput;
 use self::status::SessionStatus;
 pub use self::status::answer_status_signals;
 use crate::session::Session;
 use crate::session::event::{Event, Reporter};
-use crate::terminal::{Progress, ProgressMode};
+use crate::terminal::{self, Progress, ProgressMode};
 
 /// Shows the progress of a session from its start to its end.
 pub struct ProgressReporter {
     mode: ProgressMode,
     view: Option<ProgressView>,
+    /// What happens to the output of runs that pass.
+    pub passed_output: PassedOutput,
 }
 
 impl ProgressReporter {
     pub fn new(mode: ProgressMode) -> Self {
-        Self { mode, view: None }
+        Self { mode, view: None, passed_output: PassedOutput::default() }
     }
 }
 
 impl Reporter for ProgressReporter {
     fn on_event(&mut self, event: &Event<'_>) {
+        if let Event::RunFinished { outcome, effect, log, .. } = event
+            && effect.passed
+            && let Some(text) = self.passed_output.text(outcome, log)
+        {
+            match &self.view {
+                Some(view) => view.status.progress.line(&text),
+                None => terminal::tell(&format!("{text}\n")),
+            }
+        }
         match (event, &mut self.view) {
             (Event::Started(session), view) if self.mode != ProgressMode::None => {
                 *view = Some(ProgressView::new(session, self.mode));
@@ -83,7 +97,7 @@ struct ProgressView {
 
 impl ProgressView {
     fn new(session: &Session, mode: ProgressMode) -> Self {
-        let progress = Progress::new(mode, Some(session.total_planned_runs()), "");
+        let progress = Progress::new(mode, session.total_max_runs(), "");
         let bars = progress.bar.as_ref().map(|total| ProgressBars::new(session, total));
         let status = Arc::new(SessionStatus::new(session, progress.spinning()));
         status::set_shown_session(Some(Arc::clone(&status)));
@@ -113,7 +127,7 @@ impl ProgressView {
                 let run = format!("{hint}{}, run {}", test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
-            (Event::RunFinished { job, outcome, effect }, bars) => {
+            (Event::RunFinished { job, outcome, effect, .. }, bars) => {
                 status.record_run(effect.passed);
                 if let Some(bars) = bars {
                     bars.record_run(job.test, effect.passed);

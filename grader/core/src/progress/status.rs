@@ -63,7 +63,8 @@ pub(super) struct SessionStatus {
     /// The display that prints the session's lines above the progress bars.
     pub(super) progress: Progress,
     seed: u64,
-    planned_runs: u64,
+    /// `None` if only time limits the runs.
+    max_runs: Option<u64>,
     started: Instant,
     finished_runs: AtomicU64,
     failed_runs: AtomicU64,
@@ -74,7 +75,7 @@ impl SessionStatus {
         Self {
             progress,
             seed: session.seed,
-            planned_runs: session.total_planned_runs(),
+            max_runs: session.total_max_runs(),
             started: Instant::now(),
             finished_runs: AtomicU64::new(0),
             failed_runs: AtomicU64::new(0),
@@ -90,6 +91,9 @@ impl SessionStatus {
     pub(super) fn summary(&self) -> String {
         let finished = self.finished_runs.load(Relaxed);
         let failed = self.failed_runs.load(Relaxed);
-        format!("{finished} of {}, {failed} failed", plural(self.planned_runs, "run"))
+        match self.max_runs {
+            Some(runs) => format!("{finished} of {}, {failed} failed", plural(runs, "run")),
+            None => format!("{}, {failed} failed", plural(finished, "run")),
+        }
     }
 }

@@ -177,28 +177,27 @@ impl<'a> Collector<'a> {
         .to_string()
     }
 
-    /// Returns (verdict, number of runs, number of failed runs) for the test of `job`, if `job` was
-    /// the test's last run. Otherwise returns `None`.
+    /// Returns (verdict, number of runs, number of failed runs) for the test with index `test`, if
+    /// its planned runs have finished. Returns `None` before that, and after the first result.
     ///
     /// A test may be abandoned because it hangs. Its verdict is then final as soon as all of its
     /// started runs have finished.
     pub(crate) fn take_final_verdict(
         &mut self,
         session: &Session,
-        job: Job,
+        test: usize,
     ) -> Option<(TestVerdict, u64, u64)> {
-        let progress = &mut self.test_progress[job.test];
+        let progress = &mut self.test_progress[test];
         let is_last = progress.finished_runs == progress.started_runs
-            && session.hang_tracker.is_abandoned(job.test);
-        if progress.is_decided
-            || (progress.finished_runs < session.planned_runs(job.test) && !is_last)
+            && session.hang_tracker.is_abandoned(test);
+        if progress.is_decided || (progress.finished_runs < session.planned_runs(test) && !is_last)
         {
             return None;
         }
         progress.is_decided = true;
-        let test = &session.tests[job.test].id;
-        let (runs, failed) = self.aggregate.progress(test)?;
-        Some((self.aggregate.verdict(test)?, runs, failed))
+        let id = &session.tests[test].id;
+        let (runs, failed) = self.aggregate.progress(id)?;
+        Some((self.aggregate.verdict(id)?, runs, failed))
     }
 
     /// Returns the number of finished runs of the test with index `test`.

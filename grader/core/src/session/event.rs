@@ -4,6 +4,7 @@
 use protocol::Figures;
 use reports::units::plural;
 use reports::{RunEffect, RunOutcome, TestVerdict};
+use runner::Log;
 
 use super::Session;
 use super::queue::Job;
@@ -28,6 +29,8 @@ pub enum Event<'a> {
         /// What changed in the results when this run was added, for example whether its failure is
         /// new.
         effect: RunEffect,
+        /// The output of the run.
+        log: &'a Log,
     },
     /// The last run of a test has finished, so the test has a verdict.
     TestDecided {

@@ -5,6 +5,7 @@
 //!                     └─────► report
 //! ```
 
+pub mod added_runs;
 pub mod collect;
 mod control;
 mod course_race;
@@ -43,12 +44,13 @@ use scenario::Scenario;
 use crate::plan::environment::RunEnvironment;
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
+use added_runs::AddedRuns;
 use collect::Collector;
 use event::{Event, Reporter};
 use explanation_budget::ExplanationBudget;
 use hang_tracker::HangTracker;
 use pool::{FallbackClock, FinishedRun, Message};
-use queue::{Job, Queue, RunOrder};
+use queue::{Job, Priority, Queue, RunOrder};
 use repeat::RetryState;
 
 /// The plan for a session: which tests to run, how often, and with which settings.
@@ -72,6 +74,8 @@ pub struct Session {
     pub order: RunOrder,
     /// Number of runs of each test.
     pub count: u64,
+    /// The runs that are added to these runs.
+    pub added: AddedRuns,
     /// The limit on how many runs execute concurrently.
     pub jobs: Jobs,
     /// Whether the session stops at the first failure.
@@ -205,6 +209,18 @@ impl Session {
         (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned_runs(test)))
     }
 
+    /// Returns the maximum number of runs of the test with index `test`, including added runs.
+    /// Returns `None` if only time limits the runs.
+    pub(crate) fn max_runs(&self, test: usize) -> Option<u64> {
+        Some(self.planned_runs(test) + self.added.max_runs(test)?)
+    }
+
+    /// Returns the sum of [`max_runs`](Self::max_runs) for all tests.
+    pub(crate) fn total_max_runs(&self) -> Option<u64> {
+        let mut runs = (0..self.tests.len()).map(|test| self.max_runs(test));
+        runs.try_fold(0, |sum, runs| Some(runs?.saturating_add(sum)))
+    }
+
     /// Returns whether a violation of Raft's safety properties makes a run fail in the test with
     /// index `test`. Always returns `false` unless the test belongs to a lab in Go.
     pub(crate) fn enforces_raft_safety(&self, test: usize) -> bool {
@@ -231,13 +247,18 @@ impl Session {
 
     /// Returns the seed of the run `job`.
     pub(crate) fn run_seed(&self, job: Job) -> u64 {
-        seeds::run_seed(self.seed, &self.tests[job.test].id, job.iteration)
+        match self.added.repeated_run(job) {
+            Some(run) => run.seed,
+            None => seeds::run_seed(self.seed, &self.tests[job.test].id, job.iteration),
+        }
     }
 
     /// Returns the isolation mode for the run with `seed` of the test with index `test`. Returns
     /// `None` if this kind of submission offers no choice.
     fn run_isolation(&self, test: usize, seed: u64) -> Option<Isolation> {
-        let checks_sharing = self.may_share_state && self.is_first_run(test, seed);
+        let repeated_run = self.added.failed_run(test).filter(|run| run.seed == seed);
+        let checks_sharing = self.may_share_state
+            && repeated_run.map_or_else(|| self.is_first_run(test, seed), |run| run.was_isolated);
         self.isolation.map(|isolation| self.tests[test].run_isolation(isolation, checks_sharing))
     }
 
@@ -258,6 +279,25 @@ impl Session {
         }
     }
 
+    /// Executes the added runs that follow the planned runs, and reports the verdicts of their
+    /// tests. The arguments are those of [`run_iterations`](Self::run_iterations).
+    pub(crate) fn run_added(
+        &self,
+        holder: &Holder<'_>,
+        cancel: &CancelToken,
+        collector: &mut Collector<'_>,
+        reporter: &mut dyn Reporter,
+    ) {
+        self.run_iterations(self.count..u64::MAX, holder, cancel, collector, reporter);
+        for (index, test) in self.tests.iter().enumerate() {
+            let runs = collector.finished_runs(index).max(self.planned_runs(index));
+            collector.aggregate.plan(&test.id, runs);
+            if !cancel.is_cancelled() {
+                self.report_final_verdict(index, collector, reporter);
+            }
+        }
+    }
+
     /// Executes all runs of `iterations`, or stops early if `cancel` is triggered.
     ///
     /// Each run needs CPU shares, so the shares that `holder` can acquire limit the number of
@@ -273,12 +313,15 @@ impl Session {
         let count = iterations.end.saturating_sub(iterations.start);
         let runs = (self.tests.len() as u64).saturating_mul(count);
         let workers = runs.min(self.worker_count() as u64);
-        let queue = Queue::new(self.tests.len(), iterations, self.order);
+        let is_added = iterations.start >= self.count;
+        let repeats = self.added.repeats().filter(|_| iterations.start == 0).collect();
+        let queue = Queue::new(self.tests.len(), iterations, self.order).starting_with(repeats);
         let (cancelled_sender, cancelled_runs) = crossbeam_channel::unbounded();
         let work = SessionWork {
             session: self,
             explanation_budget: ExplanationBudget::default(),
             queue,
+            is_added,
             cancelled_sender,
         };
         let mut has_stopped = false;
@@ -321,13 +364,25 @@ impl Session {
     ) -> bool {
         let (outcome, noted) = collector.record_result(self, job, run);
         let has_overrun = noted.overrun.is_some();
-        reporter.on_event(&Event::RunFinished { job, outcome: &outcome, effect: noted });
-        if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, job) {
-            let figures = collector.aggregate.figures(&outcome.test);
-            let test = job.test;
-            reporter.on_event(&Event::TestDecided { test, verdict, runs, failed, figures });
+        let log = &run.result.log;
+        reporter.on_event(&Event::RunFinished { job, outcome: &outcome, effect: noted, log });
+        if self.added.max_runs(job.test) == Some(0) {
+            self.report_final_verdict(job.test, collector, reporter);
         }
         has_overrun
+    }
+
+    /// Reports the verdict of the test with index `test`, if all its runs have just finished.
+    fn report_final_verdict(
+        &self,
+        test: usize,
+        collector: &mut Collector<'_>,
+        reporter: &mut dyn Reporter,
+    ) {
+        if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, test) {
+            let figures = collector.aggregate.figures(&self.tests[test].id);
+            reporter.on_event(&Event::TestDecided { test, verdict, runs, failed, figures });
+        }
     }
 }
 
@@ -335,6 +390,8 @@ impl Session {
 struct SessionWork<'a> {
     session: &'a Session,
     queue: Queue,
+    /// Whether the queue contains the added runs that follow the planned runs.
+    is_added: bool,
     explanation_budget: ExplanationBudget,
     /// Receives the runs that were cancelled after they had started.
     cancelled_sender: crossbeam_channel::Sender<(Job, FinishedRun)>,
@@ -344,9 +401,17 @@ impl pool::RunSource for SessionWork<'_> {
     type Job = Job;
 
     fn next_job(&self) -> Option<Job> {
+        let Session { added, hang_tracker, shard, .. } = self.session;
+        let priority = |test| {
+            if self.is_added && !added.is_open(test) {
+                Priority::Skip
+            } else {
+                hang_tracker.priority(test)
+            }
+        };
         loop {
-            let job = self.queue.pop(|test| self.session.hang_tracker.priority(test))?;
-            if self.session.shard.has(job.test, job.iteration) {
+            let job = self.queue.pop(priority)?;
+            if shard.has(job.test, job.iteration) && (!self.is_added || added.admit(job)) {
                 return Some(job);
             }
         }
@@ -392,6 +457,7 @@ impl pool::RunSource for SessionWork<'_> {
 
     fn on_finished(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {
         self.session.hang_tracker.record_result(job.test, result);
+        self.session.added.record(job.test, result);
         if self.session.fail_fast && !result.passed() {
             cancel.cancel();
         }

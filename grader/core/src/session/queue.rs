@@ -1,5 +1,6 @@
 //! The shared queue from which all workers take their runs.
 
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
@@ -53,6 +54,8 @@ pub enum RunOrder {
 pub(crate) struct Queue {
     /// The current order, or `None` if the queue hands out no more runs.
     order: Mutex<Option<RunOrder>>,
+    /// Runs that are handed out before all other runs.
+    first_jobs: Mutex<VecDeque<Job>>,
     start: u64,
     end: u64,
     /// The number of the next iteration of each test, by test index.
@@ -64,7 +67,13 @@ impl Queue {
     pub(crate) fn new(test_count: usize, iterations: Range<u64>, order: RunOrder) -> Self {
         let Range { start, end } = iterations;
         let order = Mutex::new(Some(order));
-        Self { order, start, end, next_iterations: Mutex::new(vec![start; test_count]) }
+        let next_iterations = Mutex::new(vec![start; test_count]);
+        Self { order, first_jobs: Mutex::default(), start, end, next_iterations }
+    }
+
+    /// Returns a queue that hands out `jobs` before its other runs.
+    pub(crate) fn starting_with(self, jobs: VecDeque<Job>) -> Self {
+        Self { first_jobs: Mutex::new(jobs), ..self }
     }
 
     /// Changes the order of the remaining runs. With `None`, the queue hands out no more runs.
@@ -76,6 +85,11 @@ impl Queue {
     /// priority of the test with a given index.
     pub(crate) fn pop(&self, priority: impl Fn(usize) -> Priority) -> Option<Job> {
         let order = (*self.order.lock().unwrap_or_else(PoisonError::into_inner))?;
+        if let Some(job) =
+            self.first_jobs.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+        {
+            return Some(job);
+        }
         let mut next = self.next_iterations.lock().unwrap_or_else(PoisonError::into_inner);
         let unfinished = (0..next.len()).filter(|&test| next[test] < self.end);
         // Once a test has hung, `TestByTest` no longer starts with one run of every test. It

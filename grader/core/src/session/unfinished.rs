@@ -50,7 +50,9 @@ impl MissingRuns<'_> {
             let finished: u64 =
                 self.test_indices().map(|test| self.collector.finished_runs(test)).sum();
             let planned = self.session.total_planned_runs();
-            let progress = if finished == planned {
+            let progress = if self.session.added.exist() {
+                format!("after {}", plural(finished, "run"))
+            } else if finished == planned {
                 "during the exploration".to_owned()
             } else {
                 format!("after {finished} of {}", plural(planned, "run"))

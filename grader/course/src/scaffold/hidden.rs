@@ -19,6 +19,7 @@ use crate::lab::{Labs, course};
 use crate::plan::BaseConfig;
 use crate::plan::scoring::ScoringRules;
 use crate::plan::select::Selection;
+use crate::plan::select::name::Name;
 use crate::signals::Interrupt;
 
 /// The tests, suites and lab folders of a course that students must not get. The default value
@@ -88,7 +89,8 @@ impl HiddenTests {
         let is_scenario = |id: &&String| {
             base.settings.build.scenarios().any(|(scenario_id, _)| scenario_id == *id)
         };
-        let pattern = Selection::new(Vec::new(), base.settings.test.as_deref())?.test_pattern;
+        let patterns = Selection::new(Vec::new(), base.settings.test.as_slice())?.patterns;
+        let pattern = patterns.first().map(|regex| Name::from_pattern(regex, catalogue));
         for suite in &catalogue.suites {
             let (scenarios, compiled): (Vec<&String>, Vec<_>) =
                 suite.tests.iter().map(|test| &test.id).partition(is_scenario);
@@ -103,7 +105,7 @@ impl HiddenTests {
             let mut visible = Vec::new();
             for test in &suite.tests {
                 let is_selected = pattern.as_ref().is_none_or(|pattern| {
-                    pattern.is_match(&test.id) || pattern.is_match(&test.course_name)
+                    pattern.as_ref().is_some_and(|name| name.matches(suite, test))
                 });
                 if is_suite_hidden || base.hidden_tests.is_match(&test.id) {
                     self.ids.insert(test.id.clone());

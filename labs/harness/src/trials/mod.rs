@@ -17,6 +17,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `selection` | decides which tests the command line selects |
+//! | `run_list` | decides which runs a test gets |
 //! | `parallel_runs` | executes the runs of one test in parallel |
 //! | `printer` | prints the results as libtest does |
 //! | `shared_time` | enforces the time limits that several suites share |
@@ -25,6 +26,7 @@
 mod parallel_runs;
 mod printer;
 mod report;
+mod run_list;
 mod selection;
 mod shared_time;
 
@@ -36,7 +38,11 @@ use std::thread;
 
 use libtest_mimic::Arguments;
 use protocol::test_setup::TestSetup;
-use protocol::{Cause, Clock, Failure, FailureKind, Record, Request};
+use protocol::{Cause, Clock, Failure, FailureKind, Isolation, Record, Request};
+use runner::failure_memory::{
+    self, FailedRun, FailureMemory, RememberedFailure, TestKey, TestResults,
+};
+use runner::rust_log::RustLog;
 use runner::shares::{Load, Shares};
 use runner::solo_run::SoloRuns;
 use runner::{CancelToken, Ending, Program, RunResult, Workers};
@@ -46,7 +52,7 @@ use crate::settings::{Settings, WarningPolicy};
 use crate::setup::{self, ListedTest};
 use crate::{Harness, judge};
 use printer::{Outcome, Printer};
-use report::RunId;
+use run_list::{RunId, RunList, RunTally};
 use selection::{Selection, Trial};
 use shared_time::SharedTime;
 
@@ -58,6 +64,9 @@ const EXIT_FAILED: u8 = 101;
 
 /// The environment variable that nextest sets for every test.
 const NEXTEST_VAR: &str = "NEXTEST";
+
+/// The environment variable with the ID that all tests of one nextest command share.
+const NEXTEST_RUN_VAR: &str = "NEXTEST_RUN_ID";
 
 /// The reason for ignoring a test whose only failures may have been caused by the machine's load.
 const BUSY_MACHINE_REASON: &str = "undetermined: the machine was too busy to judge this test. Run \
@@ -100,25 +109,51 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
     let is_single_test = arguments.exact && !selection.filters.is_empty();
     // A single run of a single test with a fixed seed is a replay. `LAB_WAS` is not required,
     // because replay commands from earlier releases lack it.
-    let is_replay = is_single_test && settings.seed.is_some() && settings.count == 1;
+    let is_replay = is_single_test && settings.seed.is_some() && settings.runs() == 1;
     let original_run = is_replay.then(|| settings.original_run.unwrap_or_default());
+    let memory = setup.failure_memory.clone().map(FailureMemory);
+    let has_exact_runs = settings.seed.is_some() || settings.count.is_some();
+    let remembered = memory.as_ref().filter(|_| !has_exact_runs).map(FailureMemory::failures);
+    let vlevel = settings.vlevel.or_else(|| vlevel_from_rust_log(arguments));
     let session = Session {
         setup,
+        memory,
+        remembered: remembered.unwrap_or_default(),
+        command_id: std::env::var(NEXTEST_RUN_VAR).or_else(|_| runner::secret::nonce())?,
         program: Program { workers: Some(Workers::default()), ..judge::program(setup)? },
         arguments,
-        settings: Settings { original_run, ..settings },
+        settings: Settings { original_run, vlevel, ..settings },
         shared_time: SharedTime::default(),
         solo_runs: SoloRuns::default(),
     };
+    let listed_tests = selected.iter().filter_map(|trial| trial.test.as_ref().ok());
+    let remembered = listed_tests.filter_map(|listed| session.remembered_failure(*listed));
+    if let Some(line) = failure_memory::announcement(remembered) {
+        eprintln!("note: {line}");
+    }
     let mut printer =
         Printer::start(arguments, selected.iter().map(|trial| &*trial.name).collect())?;
     session.run_in_parallel(&selected, &mut printer)?;
     printer.finish(trials.len() - selected.len())
 }
 
+/// Returns the verbosity that `RUST_LOG` asks for, and tells the user how to see that log.
+fn vlevel_from_rust_log(arguments: &Arguments) -> Option<u8> {
+    let RustLog { vlevel, note } = RustLog::from_environment()?;
+    note.inspect(|note| eprintln!("{note}"));
+    if !arguments.nocapture && !arguments.show_output {
+        eprintln!("note: to see the log of a test that passes, add `-- --nocapture`");
+    }
+    Some(vlevel)
+}
+
 /// The state that the tests of one command share.
 struct Session<'a> {
     setup: &'a TestSetup,
+    memory: Option<FailureMemory>,
+    /// The failures whose tests get additional runs.
+    remembered: Vec<RememberedFailure>,
+    command_id: String,
     program: Program,
     arguments: &'a Arguments,
     settings: Settings,
@@ -176,27 +211,69 @@ impl Session<'_> {
         }
     }
 
-    /// Runs a test as many times as the settings specify, and stops at the first failure.
+    fn test_key(&self, ListedTest { suite, test }: ListedTest<'_>) -> TestKey {
+        TestKey {
+            id: test.id.clone(),
+            course_name: test.course_name.clone(),
+            clock: suite.clock(self.settings.clock),
+            policy: self.settings.policy,
+        }
+    }
+
+    fn remembered_failure(&self, listed: ListedTest<'_>) -> Option<&RememberedFailure> {
+        let key = self.test_key(listed);
+        self.remembered.iter().find(|failure| failure.test == key)
+    }
+
+    /// Executes the runs of a test until one fails, and records the results in the memory.
     fn run_test(&self, listed: ListedTest<'_>) -> io::Result<Outcome> {
-        let settings = Settings { clock: listed.suite.clock(self.settings.clock), ..self.settings };
-        let first_seed = settings.seed.map_or_else(runner::secret::default_seed, Ok)?;
+        let list = &RunList {
+            first_seed: self.settings.seed.map_or_else(runner::secret::default_seed, Ok)?,
+            requested_runs: self.settings.runs(),
+            remembered: self.remembered_failure(listed),
+        };
+        let test = self.test_key(listed);
+        let settings = Settings { clock: test.clock, count: Some(list.len()), ..self.settings };
         if self.is_verbose() {
-            report::print_seeds(&listed.test.id, first_seed, settings);
+            report::print_seeds(&test.id, list.get(0).seed, settings);
         }
         let Self { program, setup, .. } = self;
         let cancel = &CancelToken::new()?;
         let runner = TestRunner { program, listed, setup, live_log: false, cancel };
         let run = |number| {
-            let run = RunId { number, seed: first_seed.wrapping_add(number) };
-            let settings = settings_for_run(settings, number, setup);
+            let run = list.get(number);
+            let settings = settings_for_run(settings, run, setup);
             Ok((run, settings, self.run_when_machine_has_room(runner, run.seed, settings)?))
         };
         let threads = self.max_parallel_runs(Load::of(settings.clock, listed.suite.effort));
-        parallel_runs::in_order(settings.count, threads, run, |runs| {
+        let mut tally = RunTally::default();
+        let mut failed_run = None;
+        let outcome = parallel_runs::in_order(list.len(), threads, run, |runs| {
+            let runs = std::iter::from_fn(|| {
+                let run = tally.wants_next(list).then(|| runs.next())??;
+                Some(run.inspect(|(run, settings, result)| {
+                    tally.add(result);
+                    failed_run = memorable_run(&test.id, *run, *settings, result);
+                }))
+            });
             let outcome = self.judge_runs(listed, runs);
             cancel.cancel();
             outcome
-        })
+        })?;
+        let results = TestResults {
+            test,
+            passed: tally.passed,
+            failed: tally.failed,
+            failed_run,
+            has_repeated_seed: list.repeated_run().is_some(),
+            has_random_seeds: self.settings.seed.is_none(),
+        };
+        if let Some(memory) = &self.memory
+            && let Err(error) = memory.record(&[results], &self.command_id)
+        {
+            eprintln!("warning: {error}");
+        }
+        Ok(outcome)
     }
 
     fn is_verbose(&self) -> bool {
@@ -218,12 +295,12 @@ impl Session<'_> {
         let mut has_warned = false;
         let mut has_undetermined_run = false;
         for run in runs {
-            let (RunId { number, seed }, settings, result) = run?;
-            report::print_log_and_comparison(&result, &name, settings, is_verbose);
+            let (run, settings, result) = run?;
+            let shows_log = is_verbose && !(run.is_extra && result.passed());
+            report::print_log_and_comparison(&result, &name, settings, shows_log);
             let to_failed = |reason: &str| {
-                let run = RunId { number, seed };
                 let text = report::failure_report(reason, &result, &name, run, settings);
-                Outcome::Failed(text + &report::shrink_advice(id, seed, settings))
+                Outcome::Failed(text + &report::shrink_advice(id, run.seed, settings))
             };
             match &result.ending {
                 Ending::Passed => {
@@ -241,7 +318,7 @@ impl Session<'_> {
                 }
                 // If only a later run reaches the placeholder, the student needs the run's seed.
                 Ending::Failed(failure)
-                    if failure.kind == FailureKind::NotImplemented && number == 0 =>
+                    if failure.kind == FailureKind::NotImplemented && run.number == 0 =>
                 {
                     return Ok(Outcome::NotImplemented(describe_placeholder(failure)));
                 }
@@ -255,13 +332,13 @@ impl Session<'_> {
         if has_undetermined_run {
             return Ok(Outcome::Ignored(BUSY_MACHINE_REASON));
         }
+        let suffix = if seconds.len() == 1 { "" } else { ", last run" };
         if let Some(limit) = &suite.together
             && let Err(report) = self.shared_time.add(limit, id, seconds)
         {
             return Ok(Outcome::Failed(report));
         }
         if let Some(figures) = last_figures.filter(|_| is_verbose) {
-            let suffix = if self.settings.count == 1 { "" } else { ", last run" };
             eprintln!("{id}: passed{suffix}: {figures}");
         }
         Ok(Outcome::Passed)
@@ -281,7 +358,7 @@ impl Session<'_> {
         let listed = runner.listed;
         let run = || {
             let request = Request::new(&listed.test.id, seed, runner::secret::nonce()?);
-            let request = Request { clock, policy, vlevel, ..request };
+            let request = Request { clock, policy, vlevel: vlevel.unwrap_or(0), ..request };
             judge::run(runner, request, isolation)
         };
         let machine = Shares::of_machine();
@@ -298,9 +375,24 @@ impl Session<'_> {
     }
 }
 
-/// Returns `settings` with the isolation for run `number` of a test, where the first run is 0.
-fn settings_for_run(settings: Settings, number: u64, setup: &TestSetup) -> Settings {
-    let checks_sharing = number == 0 && !setup.shares_no_state;
+/// Returns what the memory stores about a `run` of the test `id`, or `None` if the run shows no bug.
+fn memorable_run(
+    id: &str,
+    run: RunId,
+    settings: Settings,
+    result: &RunResult,
+) -> Option<FailedRun> {
+    result.failure().filter(|failure| failure_memory::is_memorable(failure))?;
+    Some(FailedRun {
+        seed: run.seed,
+        was_isolated: settings.isolation == Isolation::Full,
+        replay: report::grader_replay_command(result, id, run, settings),
+    })
+}
+
+/// Returns `settings` with the isolation for `run`.
+fn settings_for_run(settings: Settings, run: RunId, setup: &TestSetup) -> Settings {
+    let checks_sharing = run.checks_sharing && !setup.shares_no_state;
     let is_isolated = checks_sharing || protocol::is_ci() || judge::node_program().is_some();
     Settings { isolation: settings.isolation.for_run(is_isolated, settings.clock), ..settings }
 }

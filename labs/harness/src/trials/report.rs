@@ -3,9 +3,11 @@
 use std::fmt::{Display, Write};
 use std::io::{self, Write as _};
 
+use protocol::mark::Mark;
 use protocol::{Clock, Policy};
 use runner::RunResult;
 
+use super::run_list::RunId;
 use crate::settings::{self, Settings};
 
 /// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
@@ -76,20 +78,12 @@ pub(super) fn format_warnings(result: &RunResult) -> Option<String> {
 /// Prints the seeds that are about to run. The line is printed in one call, because tests run in
 /// parallel.
 pub(super) fn print_seeds(id: &str, first_seed: u64, settings: Settings) {
-    let Settings { clock, count, .. } = settings;
+    let count = settings.runs();
     eprintln!(
         "{id}: {} {first_seed}, {} clock",
         if count == 1 { "seed".to_owned() } else { format!("{count} runs, starting with seed") },
-        clock.name(),
+        settings.clock.name(),
     );
-}
-
-/// Identifies one of the runs of a test.
-#[derive(Clone, Copy)]
-pub(super) struct RunId {
-    /// The position of this run among the runs of the test, starting at 0.
-    pub(super) number: u64,
-    pub(super) seed: u64,
 }
 
 /// Formats the report of a failed run, with the `reason`, the log and the commands that replay the
@@ -101,8 +95,9 @@ pub(super) fn failure_report(
     run: RunId,
     settings: Settings,
 ) -> String {
-    let RunId { number, seed } = run;
-    let Settings { clock, count, vlevel, .. } = settings;
+    let RunId { number, seed, .. } = run;
+    let Settings { clock, vlevel, .. } = settings;
+    let count = settings.runs();
     let mut text = reason.to_owned();
     let clock_name = clock.name();
     let _ = write!(text, "\nrun {} of {count}, seed {seed}, {clock_name} clock", number + 1);
@@ -110,14 +105,12 @@ pub(super) fn failure_report(
         let _ = write!(text, ": {}, {:.3} s of wall-clock time", record.figures(), record.wall_s);
     }
     text.push('\n');
-    text += &match vlevel {
+    text += &match vlevel.unwrap_or(0) {
         0 => result.log.last_lines(QUIET_LOG_LINES).join("\n"),
         _ => String::from_utf8_lossy(&result.log.to_bytes()).into_owned(),
     };
     let mut variables = format!("{}={seed}", settings::SEED_VAR);
-    // Omit the failure rate for a replay, because a single run does not show how rare the failure
-    // is.
-    let mark = result.mark().seen_in(u64::from(settings.original_run.is_none()), number + 1);
+    let mark = mark_with_rate(result, run, settings);
     if !mark.is_empty() {
         let _ = write!(variables, " {}={mark}", settings::ORIGINAL_RUN_VAR);
     }
@@ -130,16 +123,37 @@ pub(super) fn failure_report(
         );
     }
     let id = name.split("::").next().unwrap_or(name);
-    let mut line =
-        format!("grader replay --test {id} --seed {seed} --isolation {}", settings.isolation);
-    if settings.policy != Policy::default() {
-        let _ = write!(line, " --policy {}", settings.policy);
-    }
-    if !mark.is_empty() {
-        let _ = write!(line, " --was {mark}");
-    }
+    let line = grader_replay_command(result, id, run, settings);
     format!(
         "{text}\nlog:    {line} --log\n        To search for the cause of a rare failure, replace \
          `--log` with `--why`"
     )
+}
+
+/// Returns the `grader replay` command for a failed `run` of the test `id`.
+pub(super) fn grader_replay_command(
+    result: &RunResult,
+    id: &str,
+    run: RunId,
+    settings: Settings,
+) -> String {
+    let Settings { clock, policy, isolation, .. } = settings;
+    let mut line = format!("grader replay --test {id} --seed {} --isolation {isolation}", run.seed);
+    if clock != Clock::Sim {
+        let _ = write!(line, " --clock {clock}");
+    }
+    if policy != Policy::default() {
+        let _ = write!(line, " --policy {policy}");
+    }
+    let mark = mark_with_rate(result, run, settings);
+    if !mark.is_empty() {
+        let _ = write!(line, " --was {mark}");
+    }
+    line
+}
+
+/// Returns the mark of a failed `run`. The mark of a replay has no failure rate, because a single
+/// run does not show how rare the failure is.
+fn mark_with_rate(result: &RunResult, run: RunId, settings: Settings) -> Mark {
+    result.mark().seen_in(u64::from(settings.original_run.is_none()), run.number + 1)
 }

@@ -8,6 +8,7 @@ use protocol::SuiteInfo;
 use protocol::test_setup::TestSetup;
 
 use crate::Harness;
+use crate::settings::VARIABLES_HELP;
 use crate::setup::{self, ListedTest};
 
 /// Name of the test that fails if the package implements no lab. Otherwise, such a package would
@@ -37,11 +38,19 @@ impl<'a> Selection<'a> {
     /// Parses the command line as libtest does. Exits the process if the command line is invalid.
     pub(super) fn from_command_line(setup: &'a TestSetup, harness: Harness) -> Self {
         let command = Arguments::command()
+            .override_usage("cargo test -- [OPTIONS] [FILTER]...")
+            .after_help(VARIABLES_HELP)
             .mut_arg("filter", |filter| filter.action(ArgAction::Append))
             .mut_arg("nocapture", |flag| flag.alias("no-capture"))
             .mut_arg("quiet", |quiet| quiet.conflicts_with(Resettable::Reset))
             .mut_arg("test_threads", |threads| threads.env("RUST_TEST_THREADS"));
-        let mut matches = command.get_matches();
+        let mut matches = command.try_get_matches().unwrap_or_else(|error| {
+            let _ = error.print();
+            if error.kind() == ErrorKind::UnknownArgument {
+                eprintln!("\n{VARIABLES_HELP}");
+            }
+            std::process::exit(error.exit_code())
+        });
         let mut filters: Vec<String> =
             matches.remove_many("filter").into_iter().flatten().collect();
         let mut arguments =

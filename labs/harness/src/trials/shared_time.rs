@@ -1,17 +1,14 @@
 //! Enforces the time limits that several suites share.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, Seek, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use protocol::Together;
+use runner::shared_file;
 
+use super::NEXTEST_RUN_VAR;
 use crate::setup;
-
-/// The environment variable with the ID that all tests of one nextest command share.
-const NEXTEST_RUN_VAR: &str = "NEXTEST_RUN_ID";
 
 /// The seconds that each run took, keyed by the name of the shared limit and then by test ID.
 type Times = BTreeMap<String, BTreeMap<String, Vec<f64>>>;
@@ -32,7 +29,7 @@ impl SharedTime {
         match nextest_file() {
             None => insert(&mut times),
             Some(path) => {
-                *times = update_file(&path, insert)
+                *times = shared_file::update(&path, insert)
                     .map_err(|error| format!("cannot update `{}`: {error}", path.display()))?;
             }
         }
@@ -54,18 +51,4 @@ impl SharedTime {
 fn nextest_file() -> Option<PathBuf> {
     let run_id = std::env::var(NEXTEST_RUN_VAR).ok()?;
     Some(setup::file()?.with_file_name(format!("times-{run_id}.json")))
-}
-
-/// Applies `change` to the times in the file at `path`, and returns the new times.
-fn update_file(path: &Path, change: impl FnOnce(&mut Times)) -> io::Result<Times> {
-    let mut file =
-        File::options().read(true).write(true).create(true).truncate(false).open(path)?;
-    file.lock()?;
-    let text = io::read_to_string(&file)?;
-    let mut times = if text.is_empty() { Times::new() } else { serde_json::from_str(&text)? };
-    change(&mut times);
-    file.set_len(0)?;
-    file.rewind()?;
-    file.write_all(&serde_json::to_vec(&times)?)?;
-    Ok(times)
 }

@@ -1,18 +1,20 @@
 //! Finds the test or scenario to replay, and creates the request for its run.
 
 use protocol::{Clock, Request, SuiteInfo, SuiteKind, TestInfo};
+use reports::remarks;
 
 use crate::build::Harness;
 use crate::cli::ReplayArgs;
 use crate::cli::values::Seed;
 use crate::exit::{NO_TESTS, Result, SETUP, Stop};
 use crate::plan::environment::RunEnvironment;
+use crate::plan::select::name::Name;
 use crate::plan::submission::Source;
 use crate::session::PlannedTest;
 use crate::suggest::hint;
 
-/// Finds a test and its suite in `catalogue`. `name` is the test's ID or the name that the test has
-/// in its original course.
+/// Finds a test and its suite in `catalogue`. `name` is a complete name of the test, or any other
+/// [`Name`] that matches only this test.
 pub(super) fn find_test<'a>(
     catalogue: &'a protocol::Catalogue,
     name: &str,
@@ -32,15 +34,35 @@ pub(super) fn find_test<'a>(
     });
     let unique_prefix_match =
         <[_; 1]>::try_from(prefix_matches.collect::<Vec<_>>()).ok().map(|[entry]| entry);
-    let exact_match = tests().find(|(_, test)| test.id == name || test.course_name == name);
-    exact_match.or(unique_prefix_match).ok_or_else(|| {
+    let exact_match = tests().find(|(_, test)| {
+        [&test.id, &test.course_name, &format!("{}::{}", test.id, test.course_name)]
+            .contains(&&name.to_owned())
+    });
+    if let Some(entry) = exact_match.or(unique_prefix_match) {
+        return Ok(entry);
+    }
+    let name_in_catalogue = Name::from_word(name, catalogue).ok_or_else(|| {
         let names = tests().flat_map(|(_, test)| [test.id.as_str(), test.course_name.as_str()]);
         let hint = hint(name, names);
         Stop::new(
             NO_TESTS,
             format!("there is no test `{name}`{hint}. Run `grader list` to see all tests"),
         )
-    })
+    })?;
+    let mut matches: Vec<_> =
+        tests().filter(|(suite, test)| name_in_catalogue.matches(suite, test)).collect();
+    if matches.iter().any(|(suite, _)| suite.implemented) {
+        matches.retain(|(suite, _)| suite.implemented);
+    }
+    if let [entry] = matches[..] {
+        return Ok(entry);
+    }
+    let ids: Vec<&str> = matches.iter().map(|(_, test)| test.id.as_str()).collect();
+    Err(Stop::usage(format!(
+        "`grader replay` runs one test, but `{name}` matches {} tests. Choose one of them: {}",
+        ids.len(),
+        remarks::listed(&ids).unwrap_or_default()
+    )))
 }
 
 /// Like [`plan_test`], but raises the resource limits of a simulated Go test, as `grader run` does.

@@ -4,18 +4,17 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use protocol::mark::Mark;
-use regex_lite::Regex;
 use reports::model::{FailureGroup, TestReport};
 use reports::units::plural;
 use reports::{Report, replay};
 
 use crate::cli::values::Count;
 use crate::cli::{self, Cli, Command, LimitArgs, ReplayArgs, WorldArgs};
-use crate::commands::history;
 use crate::exit::{NO_TESTS, Result, SETUP, Stop};
 use crate::files::current_folder;
 use crate::history::SessionSummary;
 use crate::plan::BaseConfig;
+use crate::plan::select::name::refers_to;
 use crate::session::metadata::tool_info;
 use crate::terminal;
 
@@ -30,21 +29,17 @@ pub(super) struct RecordedFailure {
     pub(super) is_from_this_version: bool,
 }
 
-/// Finds the failure that `args` selects in a report, and parses the failure's replay command.
+/// Finds the failure that `args` selects in `report`, and parses the failure's replay command.
 /// Returns the parsed arguments and the recorded failure. Options in `args` override the recorded
-/// options.
+/// options. `name` is the report's name in messages.
 pub(super) fn find_failure(
     args: &ReplayArgs,
+    report: &Report,
+    name: String,
     base: &BaseConfig,
 ) -> Result<(ReplayArgs, RecordedFailure)> {
     let setup_error = |message: String| Stop::new(SETUP, message);
-    let (report, name) = match &args.report {
-        Some(file) => {
-            (history::load_report(&file.to_string_lossy(), base)?, file.display().to_string())
-        }
-        None => latest_with_failures(base)?,
-    };
-    let (test, failure) = select_failure(&report, args, &name)?;
+    let (test, failure) = select_failure(report, args, &name)?;
     let words = replay::words(&failure.replay).unwrap_or_default();
     let Ok(Cli { command: Command::Replay(mut recorded), global, .. }) = cli::parse(words) else {
         let line = &failure.replay;
@@ -111,7 +106,7 @@ fn failure_mark(test: &TestReport, group: &FailureGroup) -> Mark {
 
 /// Returns the report and the name of the latest session that has a replayable failure. Searches
 /// the sessions of the current folder's package, or all sessions as a fallback.
-fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
+pub(super) fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
     let store = base.history()?;
     let entries = store.package_entries_or_all(&current_folder()?);
     let has_failures = |entry: &&SessionSummary| entry.totals.failed_runs + entry.totals.errors > 0;
@@ -150,17 +145,12 @@ fn select_failure<'a>(
     args: &ReplayArgs,
     name: &str,
 ) -> Result<(&'a TestReport, &'a FailureGroup)> {
-    let regex = args.test.as_deref().map(Regex::new).transpose().map_err(|_| {
-        let pattern = args.test.as_deref().unwrap_or_default();
-        Stop::usage(format!("the `--test` pattern {pattern:?} is not a valid regular expression"))
-    })?;
-    let is_selected = |id: &str, course_name: &str| {
-        regex.as_ref().is_none_or(|regex| regex.is_match(id) || regex.is_match(course_name))
-    };
-    let failures: Vec<_> =
-        report.replayable().filter(|(test, _)| is_selected(&test.id, &test.course_name)).collect();
+    let failures: Vec<_> = report
+        .replayable()
+        .filter(|(test, _)| is_selected(args, &test.id, &test.course_name))
+        .collect();
     let filter_text =
-        regex.as_ref().map_or_else(String::new, |regex| format!(" in tests that match `{regex}`"));
+        args.test.as_ref().map_or_default(|name| format!(" in tests that match `{name}`"));
     if failures.is_empty() {
         return Err(Stop::new(
             NO_TESTS,
@@ -180,7 +170,12 @@ fn select_failure<'a>(
     })
 }
 
-fn apply_overrides(overrides: &WorldArgs, recorded: WorldArgs) -> WorldArgs {
+/// Returns whether `args` allows the replay of the test with these two names.
+pub(super) fn is_selected(args: &ReplayArgs, id: &str, course_name: &str) -> bool {
+    args.test.as_ref().is_none_or(|name| refers_to(name, id, course_name))
+}
+
+pub(super) fn apply_overrides(overrides: &WorldArgs, recorded: WorldArgs) -> WorldArgs {
     WorldArgs {
         clock: overrides.clock.or(recorded.clock),
         policy: overrides.policy.or(recorded.policy),

@@ -39,9 +39,9 @@ impl RunCommand<'_> {
         let go_advice = plan.source.go_package().and_then(|lab| {
             next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
         });
-        let advice = go_advice.or_else(|| {
-            terminal::is_watched().then(|| next_step::suggest(report, plan.tests.count, suites))
-        });
+        let count = if plan.duration.is_some() { u64::MAX } else { plan.tests.count };
+        let advice = go_advice
+            .or_else(|| terminal::is_watched().then(|| next_step::suggest(report, count, suites)));
         let advice = advice
             .filter(|_| is_complete && base.detail != Detail::Failures && !base.hides_tests());
         let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
@@ -134,12 +134,17 @@ pub(super) fn format_heading(
             format!(", {} of these runs in shard {shard}", count(session.total_planned_runs()))
         }
     };
+    let runs = match session.added.duration() {
+        Some(time) => format!("repeated for {}", grader_base::duration::format(time)),
+        None => format!("{} each", plural(session.count, "run")),
+    };
+    let remembered = grading.memory.and_then(|memory| memory.announcement(session));
+    let remembered = remembered.map_or_default(|line| format!("{line}\n"));
     format!(
-        "{submission}: {tests}, {runs} each{shard}, {jobs} at a time, {clock} clock{isolation}, \
-         seed {seed}\n",
+        "{submission}: {tests}, {runs}{shard}, {jobs} at a time, {clock} clock{isolation}, \
+         seed {seed}\n{remembered}",
         submission = grading.harness.catalogue.submission,
         tests = plural(tests as u64, "test"),
-        runs = plural(session.count, "run"),
         jobs = session.max_concurrent_runs(),
         seed = Seed(session.seed),
     )

@@ -12,9 +12,11 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
         &[
             "suite",
             "count",
+            "for",
             "fail-fast",
             "no-fail-fast",
             "test",
+            "skip",
             "rerun-failed",
             "seed",
             "jobs",

@@ -25,8 +25,10 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
         common_options: Some(&[
             "suite",
             "count",
+            "for",
             "fail-fast",
             "test",
+            "skip",
             "rerun-failed",
             "seed",
             "jobs",
@@ -132,8 +134,8 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
         examples: &[
             ("Repeat the latest failure, and show what each server did", "grader replay --log"),
             (
-                "Draw a run as a timeline in a web page",
-                "grader replay --test part2/reconcile-long-logs --seed 7 --html run.html",
+                "Draw a run of one test as a timeline in a web page",
+                "grader replay reconcile-long-logs --html run.html",
             ),
         ],
     },

@@ -1,0 +1,81 @@
+//! Detects that the seed of one run was passed to `grader run` as the base seed.
+
+use protocol::Isolation;
+use reports::{Report, replay};
+
+use super::BaseConfig;
+use super::seeds::run_seed;
+use super::submission::Source;
+use crate::exit::{Result, Stop};
+use crate::terminal;
+
+/// The seed of a run is a random 64-bit number, and is below this value once in 18 million runs.
+/// Generated base seeds have at most ten digits.
+const MIN_RUN_SEED: u64 = 1_000_000_000_000;
+
+const EXPLANATION: &str = "`grader run --seed` computes new seeds from its value";
+
+/// Checks the value of `--seed`. Prints a warning if `seed` looks like the seed of a single run.
+///
+/// # Errors
+/// Fails with the right command if the history has a failed run of `source` with this seed.
+pub(super) fn check(seed: u64, source: &Source, base: &BaseConfig) -> Result<()> {
+    if seed < MIN_RUN_SEED {
+        return Ok(());
+    }
+    let Some(command) = find_replay_command(seed, source, base) else {
+        terminal::warn(&format!(
+            "{EXPLANATION}, so no run gets the seed {seed}. To repeat a single run, use its replay \
+             command, or `grader replay TEST --seed {seed}`"
+        ));
+        return Ok(());
+    };
+    Err(Stop::usage(format!(
+        "{seed} is the seed of a single run, but {EXPLANATION}. To repeat that run, use \
+         `{}`",
+        replay::within(&command, &base.working_dir)
+    )))
+}
+
+/// Returns the command that replays the stored run of `source` with `seed`.
+fn find_replay_command(seed: u64, source: &Source, base: &BaseConfig) -> Option<String> {
+    let store = base.history().ok()?;
+    let mut remembered = store.failure_memory(source.path()).failures().into_iter();
+    let remembered = remembered.find(|failure| failure.run.seed == seed);
+    remembered.map(|failure| failure.run.replay).or_else(|| {
+        let path = base.reported_path(source);
+        let entries = store.entries().into_iter();
+        entries
+            .filter(|entry| entry.path.as_deref() == path && entry.totals.failed_runs > 0)
+            .find_map(|entry| replay_command_in(&store.read_report(&entry).ok()?, seed))
+    })
+}
+
+/// Returns the command that replays the run with `seed` of a failed test in `report`.
+fn replay_command_in(report: &Report, seed: u64) -> Option<String> {
+    let text = seed.to_string();
+    let mut commands = report.replayable().map(|(_, failure)| &failure.replay);
+    commands.find(|command| command.contains(&text)).cloned().or_else(|| {
+        // The screen shows more seeds than the report has replay commands.
+        report.replayable().find_map(|(test, failure)| {
+            let run =
+                (0..=test.planned).find(|run| run_seed(report.seed.0, &test.id, *run) == seed)?;
+            let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
+            let isolation = isolation.map(|mode| mode.for_run(run == 0, report.clock));
+            with_other_run(&failure.replay, &text, isolation)
+        })
+    })
+}
+
+/// Returns the replay `command` with another `seed` and `isolation`, and without its fingerprint.
+fn with_other_run(command: &str, seed: &str, isolation: Option<Isolation>) -> Option<String> {
+    let mut words = replay::words(command)?;
+    for flag in ["--seed", "--isolation", "--was"] {
+        if let Some(index) = words.array_windows().position(|[word, _]| word == flag) {
+            words.drain(index..index + 2);
+        }
+    }
+    words.extend(["--seed".into(), seed.into()]);
+    words.extend(isolation.iter().flat_map(|mode| ["--isolation".into(), mode.to_string().into()]));
+    Some(replay::line(words))
+}
