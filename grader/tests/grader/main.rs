@@ -13,6 +13,7 @@ mod class;
 mod classroom50;
 mod cluster;
 mod course_settings;
+mod daily_loop;
 mod damage;
 mod deadline;
 mod debugger;

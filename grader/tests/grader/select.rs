@@ -29,10 +29,6 @@ fn run_selects_tests_by_suite_test_or_lab_name() {
 error: no suite or test has `stedy` in its name (did you mean `steady`?). Run `grader list` to see all suites and tests
 
 "#]]);
-    dir.grader("run stead*").assert().code(4).stderr_eq(str![[r#"
-error: no suite or test has `stead*` in its name. To select tests with a regular expression, use `--test`, as in `grader run --test '^part[12]/'`
-
-"#]]);
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     let mut catalogue: Value = serde_json::from_str(&catalogue).expect("JSON");
     // Assign a contract to three suites. The submission does not implement the last contract,
@@ -43,6 +39,50 @@ error: no suite or test has `stead*` in its name. To select tests with a regular
     dir.write("catalogue.json", &catalogue.to_string());
     let lab_tests = ["steady/first", "steady/second", "absent/never"];
     assert_eq!(test_ids(&dir.report("run raft", 100)), lab_tests, "all suites of the lab");
+}
+
+#[test]
+fn every_form_of_a_name_selects_the_same_test_in_each_place() {
+    let dir = TestDir::new();
+    let names = ["steady/first", "TestFirst", "steady/first::TestFirst", "FIRST", "^steady/f"];
+    for name in names {
+        for option in ["", "--test", "-run"] {
+            assert_eq!(test_ids(&dir.report(&format!("run {option} {name}"), 0)), ["steady/first"]);
+        }
+        assert_eq!(
+            test_ids(&dir.report(&format!("run steady --skip {name}"), 0)),
+            ["steady/second"]
+        );
+        for options in ["", "--test", "--seed 3"] {
+            let replay = dir.grader(&format!("replay {options} {name}")).assert().success();
+            replay.stdout_eq("steady/first, seed [..]\n...");
+        }
+    }
+    dir.grader("replay steady").assert().code(2).stderr_eq(str![[r#"
+error: `grader replay` runs one test, but `steady` matches 2 tests. Choose one of them: steady/first, steady/second
+
+"#]]);
+}
+
+#[test]
+fn test_and_skip_options_can_be_repeated() {
+    let dir = TestDir::new();
+    let steady = ["steady/first", "steady/second"];
+    assert_eq!(test_ids(&dir.report("run --test first --test second", 0)), steady);
+    assert_eq!(test_ids(&dir.report("run --skip broken --skip stuck,absent", 0)), steady);
+    assert_eq!(test_ids(&dir.report("run steady --skip steady/fx*", 0)), steady, "as in a shell");
+    dir.grader("run --test first --test third")
+        .assert()
+        .code(4)
+        .stderr_eq("error: no test matches the pattern `third`[..]\n");
+    dir.grader("run steady --skip steady").assert().code(4).stderr_eq(str![[r#"
+error: `--skip` leaves out all selected tests. Skip fewer tests
+
+"#]]);
+    dir.grader("run first --skip stedy --quiet").assert().success().stderr_eq(str![[r#"
+warning: `--skip stedy` matches no test (did you mean `steady`?)
+
+"#]]);
 }
 
 #[test]

@@ -10,18 +10,18 @@ use testkit::replace_once;
 use crate::debugger::{TOOLKIT_ROOT, with_real_toolkit};
 use crate::{TestDir, grader_path, read, read_json};
 
-const RUST_RAFT_FOLDER: &str = "labs/raft/variants/one-ticker";
-const ELECTION_TEST: &str = "part1/election-no-failure";
+pub(crate) const RUST_RAFT_FOLDER: &str = "labs/raft/variants/one-ticker";
+pub(crate) const ELECTION_TEST: &str = "part1/election-no-failure";
 
 /// A test folder with a copy of a correct Raft implementation in the subfolder `lab`.
-struct StudentLab {
-    dir: TestDir,
+pub(crate) struct StudentLab {
+    pub(crate) dir: TestDir,
     /// Folder of the original Raft implementation, relative to the toolkit's root.
     original: &'static str,
 }
 
 impl StudentLab {
-    fn new(original: &'static str) -> Self {
+    pub(crate) fn new(original: &'static str) -> Self {
         let dir = TestDir::new();
         let copy = Command::new("cp").arg("-r").arg(Path::new(TOOLKIT_ROOT).join(original));
         copy.arg(dir.path("lab")).assert().success();
@@ -30,7 +30,7 @@ impl StudentLab {
 
     /// Resets `file` to its original content, and then applies each `[old, new]` replacement in
     /// `changes`.
-    fn edit(&self, file: &str, changes: &[[&str; 2]]) {
+    pub(crate) fn edit(&self, file: &str, changes: &[[&str; 2]]) {
         let mut text = read(&Path::new(TOOLKIT_ROOT).join(self.original).join(file));
         for [old, new] in changes {
             text = replace_once(&text, old, new);
@@ -41,7 +41,7 @@ impl StudentLab {
     /// Runs `program` in `folder`, and asserts that it exits with `code`. Returns its standard
     /// error and standard output as one line with single spaces.
     #[track_caller]
-    fn run(&self, program: &Path, folder: &str, args: &str, code: i32) -> String {
+    pub(crate) fn run(&self, program: &Path, folder: &str, args: &str, code: i32) -> String {
         let args = shlex::split(args).expect("balanced quotes");
         let command = Command::from_std(with_real_toolkit(&self.dir, program)).args(args);
         let result = command.current_dir(self.dir.path(folder)).assert().code(code);
@@ -50,7 +50,7 @@ impl StudentLab {
     }
 
     #[track_caller]
-    fn grader(&self, args: &str, code: i32) -> String {
+    pub(crate) fn grader(&self, args: &str, code: i32) -> String {
         self.run(grader_path(), "lab", args, code)
     }
 }
@@ -64,7 +64,7 @@ pub(crate) fn assert_contains_all(output: &str, parts: &[&str]) {
 
 /// Returns the part of `text` between the markers `start` and `end`.
 #[track_caller]
-fn text_between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+pub(crate) fn text_between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(text).0
 }
 
@@ -264,7 +264,7 @@ fn cargo_test_applies_the_tests_and_limits_of_the_course() {
 }
 
 /// Returns the path of the program that `cargo test` starts in `lab`.
-fn build_test_program(lab: &StudentLab) -> std::path::PathBuf {
+pub(crate) fn build_test_program(lab: &StudentLab) -> std::path::PathBuf {
     let output = lab.grader("test-program .", PASSED);
     output[output.rfind(" /").map_or(0, |space| space + 1)..].into()
 }

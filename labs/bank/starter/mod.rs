@@ -32,7 +32,7 @@
 //! You do not have to log a transfer from an account to itself.
 //!
 //! Write each log line before your function returns. To see the lines, run
-//! `grader replay --test bank/logging --seed 1 --vlevel 2`.
+//! `grader replay bank/logging --vlevel 2`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

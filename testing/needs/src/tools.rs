@@ -25,7 +25,7 @@ pub(crate) struct Tool {
 const NO_CHECK: &str = "true";
 const ROOT_CHECK: &str = "test $(id -u) = 0";
 
-pub(crate) const ALL: [Tool; 8] = [
+pub(crate) const ALL: [Tool; 9] = [
     Tool {
         name: "fixed_addresses",
         env_variable: "LAB_ADDRESSES",
@@ -40,6 +40,13 @@ pub(crate) const ALL: [Tool; 8] = [
         description: "gdb with its Python: `apt-get install gdb`",
         machine_check: NO_CHECK,
         install_check: "gdb -nx -batch -ex 'python pass'",
+    },
+    Tool {
+        name: "strace",
+        env_variable: "LAB_STRACE",
+        description: "strace: `apt-get install strace`",
+        machine_check: NO_CHECK,
+        install_check: "strace --follow-forks --output=/dev/null true",
     },
     Tool {
         name: "go",

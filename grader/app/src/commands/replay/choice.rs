@@ -93,7 +93,8 @@ fn remembered_run(
     let memory = base.history().ok()?.failure_memory(enclosing_submission(&folder)?);
     let is_newer_than = |failure: &RememberedFailure, report: &Report| {
         let failed_at = failure.failed_at.duration_since(UNIX_EPOCH).unwrap_or_default();
-        failed_at.as_secs().cast_signed() >= report.started.as_second()
+        // The start of a report is rounded to the nearest second.
+        failed_at.as_secs_f64() > report.started.as_second() as f64 + 0.5
             && report.replayable().all(|(_, group)| group.replay != failure.run.replay)
     };
     let failures = memory.failures().into_iter().filter(|failure| {

@@ -80,8 +80,16 @@ impl<'a> Name<'a> {
 const LITERAL_MEANINGS: [Meaning; 3] = [Meaning::Suite, Meaning::Lab, Meaning::Substring];
 
 fn word_meanings(text: &str) -> impl Iterator<Item = Meaning> {
-    let pattern = std::iter::once_with(|| Regex::new(text).ok().map(Meaning::Pattern));
+    let pattern =
+        std::iter::once_with(|| Regex::new(&wildcards_as_regex(text)).ok().map(Meaning::Pattern));
     LITERAL_MEANINGS.into_iter().chain(pattern.flatten())
+}
+
+/// Converts a name such as `part2*`, whose `*` means any text, as in a shell. As a regular
+/// expression, that name would also match `part1`. Returns any other `text` unchanged.
+fn wildcards_as_regex(text: &str) -> String {
+    let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "*/-_:".contains(letter));
+    if is_plain { text.replace('*', ".*") } else { text.to_owned() }
 }
 
 /// Returns whether `text` refers to a test of a stored report, in any of its meanings.
