@@ -34,8 +34,17 @@ const STANDARD_TOOLS: &str = "bash bun c++ cargo cc clang clang++ cmake deno dot
                      scala swiftc tsc";
 
 /// The text that shells, `make` and `env` print after the name of a program that they cannot find.
-const NOT_FOUND_SUFFIXES: [&str; 4] =
-    [": not found", ": command not found", ": No such file", "': No such file"];
+///
+/// They print "Permission denied" if `PATH` contains a folder that they may not enter. This is
+/// common if root runs `grader`, because a build then runs as another user.
+const NOT_FOUND_SUFFIXES: [&str; 6] = [
+    ": not found",
+    ": command not found",
+    ": No such file",
+    "': No such file",
+    ": Permission denied",
+    "': Permission denied",
+];
 
 impl Tool {
     fn all() -> impl Iterator<Item = Self> {
@@ -94,6 +103,8 @@ mod tests {
         assert_eq!(missing_tools("./run.sh: 2: exec: node: not found"), ["node"]);
         assert_eq!(missing_tools("/usr/bin/env: 'ruby': No such file or directory"), ["ruby"]);
         assert_eq!(missing_tools("bash: line 1: gcc: command not found"), ["gcc"]);
+        assert_eq!(missing_tools("/bin/sh: 1: g++: Permission denied"), ["g++"]);
+        assert_eq!(missing_tools("env: 'ruby': Permission denied"), ["ruby"]);
         for output in ["sh: 1: ./node: not found", "sh: 1: ggo: not found", "a node is down"] {
             assert_eq!(missing_tools(output), [""; 0], "{output}");
         }
