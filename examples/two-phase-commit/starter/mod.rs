@@ -8,6 +8,7 @@ use labrpc::Service;
 use two_phase_commit_api::{Call, Event, TwoPhaseCommit};
 
 /// The state of one server, which is either the coordinator or a participant.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub struct Server {
     /// This server's number. The server with the number `COORDINATOR` is the coordinator.
     me: usize,

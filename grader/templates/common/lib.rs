@@ -4,7 +4,7 @@
 //! implemented", with the source location. Start by reading the documentation of the modules.
 
 // Delete this `allow` attribute when you have finished the lab.
-#![allow(dead_code, unused_variables, reason = "unfinished")]
+#![allow(unused_variables, reason = "unfinished")]
 
 {% for module in modules %}
 pub mod {{ module }};

@@ -41,12 +41,14 @@ use contracts::bank::{self, AccountId, Amount, BankError};
 use labrt::sync::{Mutex, RwLock};
 
 /// Your implementation of the bank. The fields are only a suggestion.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub struct Bank {
     /// All accounts by ID. This table is written only when an account is added.
     accounts: RwLock<BTreeMap<AccountId, Arc<Account>>>,
 }
 
 /// One account of the bank.
+#[allow(dead_code, reason = "your design may not use all of this")]
 struct Account {
     /// The account's balance, which is negative if the account is overdrawn.
     balance: Mutex<Amount>,

@@ -6,6 +6,7 @@ use labrpc::ClientEnd;
 use super::rpc::Action;
 
 /// A client of the key/value service. It makes one call at a time.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub struct Client {
     id: ClientId,
     servers: Vec<ClientEnd>,

@@ -16,6 +16,7 @@ use super::store::Store;
 type MyRaft = crate::raft::Server;
 
 /// A server of the key/value service. Many threads call its methods at the same time.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub struct Server {
     raft: Arc<MyRaft>,
     state: Mutex<State>,
@@ -25,6 +26,7 @@ pub struct Server {
 }
 
 #[derive(Default)]
+#[allow(dead_code, reason = "your design may not use all of this")]
 struct State {
     store: Store,
     /// Index of the last log entry that has been applied to `store`.
@@ -39,6 +41,8 @@ impl KvServer for Server {
     /// The Raft in `config` is already running. After a crash, it delivers the committed state
     /// again.
     fn make(config: ServerConfig<MyRaft>) -> Arc<Self> {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = Self::apply_all;
         todo!("create a server and start its thread")
     }
 
@@ -58,6 +62,8 @@ impl Server {
     /// 3. If the store [has applied](Store::has_applied) the request, return `Done` with the result
     ///    of `Store::answer`. Otherwise, return `Retry`.
     fn execute(&self, request: &Request) -> Reply {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = (Store::has_applied, Store::answer);
         todo!("add a request to Raft's log, and wait until the request is applied")
     }
 
@@ -72,6 +78,8 @@ impl Server {
     /// Encode the whole store, and release the lock. Then pass the bytes and the last applied index
     /// to `Snapshots::snapshot`.
     fn apply_all(&self, updates: &Receiver<Update>, snapshot_every: Option<u64>) {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = Store::apply;
         todo!("apply the commands and snapshots that Raft delivers")
     }
 }

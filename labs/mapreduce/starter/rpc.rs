@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 /// A message from a worker to the coordinator. This type is only a suggestion.
 #[derive(Debug, Serialize, Deserialize)]
+#[allow(dead_code, reason = "your design may not use this")]
 pub(super) enum Request {
     /// The worker is idle and requests a task.
     Task,
@@ -22,6 +23,7 @@ pub(super) enum Request {
 
 /// The coordinator's response to a worker that requests a task. This type is only a suggestion.
 #[derive(Debug, Serialize, Deserialize)]
+#[allow(dead_code, reason = "your design may not use this")]
 pub(super) enum Answer {
     /// The worker should run this task.
     Run(Task),

@@ -25,6 +25,7 @@ impl State {
     ///
     /// `postcard::to_vec` converts any `Serialize` value to bytes, and `self.persister.save`
     /// stores the bytes.
+    #[allow(dead_code, reason = "you need this only from part 3 onwards")]
     pub(super) fn persist(&self) {
         // Write this function in part 3. Until then, the server saves nothing.
     }
@@ -34,6 +35,7 @@ impl State {
 /// state of a new server.
 ///
 /// `persister.load` returns the saved bytes, and `postcard::from_bytes` decodes them.
+#[allow(dead_code, reason = "you need this only from part 3 onwards")]
 pub(super) fn restore(persister: &Persister) -> Saved {
     // Write this function in part 3. Until then, the server always starts with an empty state.
     Saved::default()

@@ -20,6 +20,7 @@ pub struct Server {
     /// killed. The methods of `State` have no access to this condition variable.
     pub(super) changed: Condvar,
     /// The connection to each server, indexed by server ID. The element at index `me` is unused.
+    #[allow(dead_code, reason = "your design may not use this")]
     pub(super) peers: Vec<ClientEnd>,
 }
 
@@ -33,6 +34,10 @@ impl Raft for Server {
     ///    onwards one thread for `apply_committed`. Name each thread with
     ///    `labrt::thread::Builder::new().name("…")`. The name appears in logs and test results.
     fn make(config: Config) -> Arc<Self> {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = Self::run_elections;
+        let _to_call = Self::replicate_to;
+        let _to_call = Self::apply_committed;
         todo!("create a server and start its threads")
     }
 
@@ -95,6 +100,8 @@ impl Server {
     /// send it to all other servers in parallel. Run each [`send_ballot`](Server::send_ballot) call
     /// on a separate thread, so that an unreachable server does not delay the other requests.
     pub(super) fn run_elections(self: &Arc<Self>) {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = Self::send_ballot;
         todo!("start an election whenever the election timer expires")
     }
 
@@ -132,6 +139,8 @@ impl Server {
     /// drop the handles of finished threads (`is_finished`). If 100 threads are still running, wait
     /// for one heartbeat interval instead of building a request.
     pub(super) fn replicate_to(self: &Arc<Self>, peer: ServerId) {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = (State::has_entries_for, State::message_for);
         todo!("send heartbeats and entries to one follower")
     }
 

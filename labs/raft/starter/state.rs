@@ -10,6 +10,7 @@ use labrt::time::Instant;
 ///
 /// Log indices start at 1. Index 0 is a sentinel before the first entry, and its term is 0. With
 /// this sentinel, "the entry before the first entry" needs no special case.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub(crate) struct State {
     /// This server's ID.
     pub(super) me: ServerId,
@@ -52,6 +53,7 @@ pub(crate) struct State {
     pub(super) persister: Persister,
 }
 
+#[allow(dead_code, reason = "your design may not use all of this")]
 impl State {
     /// Returns the number of servers in the cluster, including this server.
     pub(super) fn cluster_size(&self) -> usize {

@@ -244,16 +244,24 @@ pub(super) fn is_source(path: &Path, starter: &Starter) -> bool {
 }
 
 /// Returns whether the text `actual` equals the text `original` of the starter file `path`,
-/// ignoring comments. Comments are ignored because students keep their old starter while newer
-/// toolkit versions improve its comments.
+/// ignoring comments and the lines that only hide warnings. They are ignored because students keep
+/// their old starter while newer toolkit versions improve these lines.
 pub(super) fn is_unchanged(path: &Path, original: &str, actual: &str) -> bool {
     match Syntax::for_file(path) {
         Some(syntax) => {
-            actual == original
-                || syntax.without_comments(actual).eq(syntax.without_comments(original))
+            let code = |text| syntax.without_comments(text).filter(|line| !hides_warning(line));
+            actual == original || code(actual).eq(code(original))
         }
         None => actual.lines().eq(original.lines()),
     }
+}
+
+/// Returns whether `line` is one of the lines with which a Rust starter hides warnings about its
+/// unused code.
+fn hides_warning(line: &str) -> bool {
+    ["#[allow(dead_code", "#![allow(dead_code", "#![allow(unused_variables", "let _to_call = "]
+        .iter()
+        .any(|start| line.trim_start().starts_with(start))
 }
 
 /// Returns whether `file` [is unchanged](is_unchanged) from the starter's `text`, regardless of the
@@ -272,6 +280,16 @@ pub(super) fn list_paths<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Option
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn starter_file_is_unchanged_if_only_the_lines_that_hide_warnings_differ() {
+        let path = Path::new("src/lib.rs");
+        let older = "#![allow(dead_code, unused_variables)]\nfn make() {\n    todo!()\n}\n";
+        let newer = "#![allow(unused_variables)]\n#[allow(dead_code)]\nfn make() {\n    \
+                     let _to_call = run;\n    todo!()\n}\n";
+        assert!(is_unchanged(path, newer, older));
+        assert!(!is_unchanged(path, newer, &newer.replace("todo!()", "run()")));
+    }
 
     #[test]
     fn updated_starter_library_is_used_only_after_student_files_change() {

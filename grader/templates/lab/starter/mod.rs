@@ -8,6 +8,7 @@ use labrpc::Service;
 use {{ library }}_api::{Broadcast, Delivered, Post};
 
 /// The state of one broadcast server.
+#[allow(dead_code, reason = "your design may not use all of this")]
 pub struct Server {
     /// The server's peers, storage and event sender. Report a delivery with
     /// `env.events.emit(Delivered(…))`.

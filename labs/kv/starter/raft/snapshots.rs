@@ -36,6 +36,8 @@ impl Snapshots for Server {
     /// Creates a server that supports snapshots. Move the body of `make` here, and implement `make`
     /// as `Self::make_with_snapshots(config.into())`.
     fn make_with_snapshots(config: Config<Updates>) -> Arc<Self> {
+        // Write this function, and delete `_to_call`, which hides warnings about missing calls.
+        let _to_call = (State::install_snapshot, State::handle_snapshot_reply);
         todo!("create a server that supports snapshots")
     }
 
