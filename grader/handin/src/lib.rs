@@ -3,6 +3,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
+//! | [`archives`] | recognizes archives by their file names |
 //! | [`clutter`] | recognizes files that systems and tools generate |
 //! | [`folders`] | walks folder trees, with limits on depth and size |
 //! | [`files`] | creates safe folder names, and decodes text files |
@@ -17,6 +18,7 @@
 )]
 #![allow(clippy::missing_errors_doc, reason = "`Error` says when each of its kinds occurs")]
 
+pub mod archives;
 pub mod clutter;
 mod error;
 pub mod files;

@@ -378,6 +378,63 @@ error: cannot unpack the toolkit to `[..]/file/grader/toolkit-[..]`: Not a direc
 }
 
 #[test]
+fn commands_suggest_grader_class_in_a_folder_of_submissions() {
+    let dir = TestDir::new();
+    let error_in_class = |words: &str| {
+        let command = dir.plain_grader(words).current_dir(dir.path("class"));
+        String::from_utf8_lossy(&command.assert().code(2).get_output().stderr).into_owned()
+    };
+    dir.write("class/dee.zip", "");
+    let error = error_in_class("run");
+    assert!(error.contains("`-S dee.zip`") && error.contains("`grader class dee.zip`"), "{error}");
+    dir.write("class/ann lee/lab/node.toml", "");
+    dir.write("class/bob/go.mod", "module lab");
+    dir.write("class/bob/raft/raft.go", "package raft");
+    dir.write("class/cyd/lab.tar.gz", "");
+    for words in ["run", "watch", "explore", "check", "replay --test a/b --seed 1"] {
+        let advice = "seems to contain 4 submissions. To grade all of them, run `grader class .`. \
+                      To select one of them, pass it with `-S`, as in `-S 'ann lee'`";
+        let error = error_in_class(words);
+        assert!(error.contains(advice), "{words}: {error}");
+    }
+}
+
+#[test]
+fn run_suggests_a_subfolder_only_if_few_other_folders_exist() {
+    let dir = TestDir::new();
+    let error = || {
+        let command = dir.plain_grader("run").current_dir(dir.path("home"));
+        String::from_utf8_lossy(&command.assert().code(2).get_output().stderr).into_owned()
+    };
+    dir.write("home/my-raft/node.toml", "");
+    assert!(error().contains("as in `-S my-raft`"), "{}", error());
+    for file in ["Downloads/photos.zip", "Music/a", "Pictures/b", "Videos/c"] {
+        dir.write(&format!("home/{file}"), "");
+    }
+    assert!(error().contains("run `grader new raft my-raft`"), "{}", error());
+}
+
+/// A new starter must have no warnings, so that a student notices the first real warning.
+#[test]
+#[ignore = "slow"]
+fn starter_warns_only_when_a_thread_function_is_never_started() {
+    let dir = TestDir::new();
+    dir.plain_grader("new all labs").assert().success();
+    let warnings = || {
+        let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("starter-check");
+        let cargo = Command::from_std(dir.process(Path::new(env!("CARGO"))));
+        let cargo = with_cargo_env(cargo).env("CARGO_TARGET_DIR", target);
+        let check = cargo.current_dir(dir.path("labs")).args(["check", "--quiet"]).assert();
+        String::from_utf8_lossy(&check.success().get_output().stderr).into_owned()
+    };
+    assert_eq!(warnings(), "");
+    let server = crate::read(&dir.path("labs/src/raft/server.rs"));
+    let server = server.replace("let _to_call = Self::apply_committed;", "");
+    dir.write("labs/src/raft/server.rs", &server);
+    assert!(warnings().contains("method `apply_committed` is never used"), "{}", warnings());
+}
+
+#[test]
 fn new_command_creates_the_folder_with_default_permissions() {
     let dir = TestDir::new();
     dir.plain_grader("new bank my-bank").assert().success();

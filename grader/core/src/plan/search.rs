@@ -3,15 +3,17 @@
 
 use std::path::{Path, PathBuf};
 
+use confine::walk;
 use grader_go::plan::handed_in;
 pub use handin::Found;
+use handin::archives;
 use handin::folders::{MAX_FOLDERS, files_below};
 pub use handin::folders::{below, folders};
 
 use protocol::{cut, harmless};
 
 use super::toolkit;
-use crate::package::{self, NoPackage, Package};
+use crate::package::{self, NODE_MANIFEST, NoPackage, Package};
 
 pub(super) const MANIFEST: &str = "Cargo.toml";
 
@@ -27,6 +29,9 @@ const LOOSE_FILES_MESSAGE: &str = "the folder contains no `Cargo.toml` and no `n
 /// Maximum folder depth at which a submission is searched for in the folder that the user
 /// specified.
 const MAX_SEARCH_DEPTH: usize = 5;
+
+/// Maximum folder depth at which [`uploads_in`] searches a subfolder for a manifest.
+const MAX_UPLOAD_DEPTH: usize = 3;
 
 /// Returns the Rust submissions in `folder`, searching at most `depth` folder levels. If there is
 /// no submission, returns one entry that gives the reason. Symlinks may not lead out of `root`.
@@ -83,6 +88,34 @@ pub fn require_single<P>(folder: &Path, mut found: Vec<Found<P>>) -> Found<P> {
             found.len()
         ),
     )
+}
+
+/// Returns the names of the subfolders and archives in `folder` that look like uploads, sorted by
+/// name. Returns no names if most of the subfolders and archives look like something else, as in a
+/// home folder.
+pub(super) fn uploads_in(folder: &Path) -> Vec<PathBuf> {
+    let archives_in = |folder: &Path| -> Vec<PathBuf> {
+        let files = walk::entries(folder).filter(|entry| !entry.is_hidden());
+        files.map(|entry| entry.path).filter(|path| archives::has_extension(path)).collect()
+    };
+    let has_manifest = |folder: &PathBuf| {
+        package::may_be_submission(folder)
+            || [NODE_MANIFEST, "go.mod"].iter().any(|name| folder.join(name).exists())
+    };
+    let is_upload = |path: &PathBuf| {
+        path.is_file()
+            || !archives_in(path).is_empty()
+            || below(path, MAX_UPLOAD_DEPTH).iter().any(has_manifest)
+    };
+    let mut candidates = folders(folder).unwrap_or_default();
+    candidates.retain(|candidate| !toolkit::is_toolkit(candidate));
+    candidates.extend(archives_in(folder));
+    candidates.sort();
+    let (uploads, others): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_upload);
+    if uploads.len() < others.len() {
+        return Vec::new();
+    }
+    uploads.iter().filter_map(|path| path.file_name().map(PathBuf::from)).collect()
 }
 
 struct PackageSearch<'a> {

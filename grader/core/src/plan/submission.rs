@@ -9,9 +9,11 @@ use grader_base::interface::Buildable;
 use grader_go::plan::course::Course;
 pub use grader_go::plan::package::GoPackage;
 use grader_go::plan::{TEST, handed_in};
+use protocol::harmless;
 use reports::{remarks, replay};
 
 use crate::exit::{Result, Stop};
+use crate::files::current_folder;
 use crate::lab::Labs;
 use crate::package::Package;
 use crate::plan::command::ServerSpec;
@@ -89,7 +91,8 @@ impl Source {
                 .map_err(|error| go_hint().map_or(error, Error::msg)),
             (None, Some(reference)) if toolkit.is_root(folder) => Package::read(&reference),
             _ if !folder.join("Cargo.toml").exists() => {
-                return Err(go_hint().map_or_else(|| no_submission_error(folder), Stop::no_package));
+                let hint = suggest_class(folder).or_else(go_hint);
+                return Err(hint.map_or_else(|| no_submission_error(folder), Stop::no_package));
             }
             _ => Package::read(folder),
         };
@@ -157,12 +160,12 @@ impl Source {
             return Ok(labs.into());
         }
         let course = course?;
-        let mut package = search::require_single(
-            &folder,
-            handed_in::all(&folder, &folder, &course, handed_in::DEPTH),
-        )
-        .package
-        .map_err(Stop::no_package)?;
+        let found = handed_in::all(&folder, &folder, &course, handed_in::DEPTH);
+        let mut package = search::require_single(&folder, found).package.map_err(|reason| {
+            let is_current = current_folder().is_ok_and(|current| current == folder);
+            let hint = is_current.then(|| suggest_class(&folder)).flatten();
+            hint.map_or_else(|| Stop::no_package(reason), Stop::no_package)
+        })?;
         if package.folder == folder && package.labs.is_empty() {
             // `folder` is the graded package itself. If the package is inside a copy of the lab's
             // folder tree, the other files of the lab are in the surrounding folders.
@@ -244,11 +247,44 @@ fn read_package_at(path: &Path) -> anyhow::Result<Package> {
     }
 }
 
+/// Returns an error message that suggests `grader class`, if the current folder `folder` contains
+/// several submissions.
+fn suggest_class(folder: &Path) -> Option<String> {
+    let uploads = search::uploads_in(folder);
+    let [first, _, ..] = &uploads[..] else { return None };
+    Some(format!(
+        "the folder `{}` seems to contain {} submissions. To grade all of them, run `grader class \
+         .`. To select one of them, pass it with `-S`, as in `-S {}`",
+        folder.display(),
+        uploads.len(),
+        shell_word(first)
+    ))
+}
+
+/// Returns the error for the current folder `folder`, which is not a submission.
 fn no_submission_error(folder: &Path) -> Stop {
+    let advice = match &search::uploads_in(folder)[..] {
+        [archive] if folder.join(archive).is_file() => format!(
+            "If the archive in this folder is one submission, pass it with `-S {0}`. If it \
+             contains the submissions of a class, run `grader class {0}`",
+            shell_word(archive)
+        ),
+        [subfolder] => format!(
+            "Change to your submission's folder, or pass that folder with `-S`, as in `-S {}`",
+            shell_word(subfolder)
+        ),
+        _ => "Change to your submission's folder, or pass that folder with `-S DIR`. To create a \
+              new submission, run `grader new raft my-raft`"
+            .to_owned(),
+    };
     Stop::no_package(format!(
         "no submission in `{}`: the folder contains no `Cargo.toml`, no `node.toml` and no Go \
-         files. Change to your submission's folder, or pass that folder with `-S DIR`. To create a \
-         new submission, run `grader new raft my-raft`",
+         files. {advice}",
         folder.display()
     ))
+}
+
+/// Quotes `path` for a shell, and removes control characters.
+fn shell_word(path: &Path) -> String {
+    harmless::line(&replay::line([path.as_os_str().to_owned()]))
 }

@@ -9,6 +9,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use flate2::bufread::MultiGzDecoder;
+pub(crate) use handin::archives::has_extension;
+pub use handin::archives::stem;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use protocol::{cut, harmless};
@@ -19,13 +21,6 @@ use zip::unstable::read::ZipIterable;
 use super::kind;
 use super::refusal::Refusal;
 use crate::stored_keys;
-
-/// The file extensions of archives. The list includes unsupported formats, so that they can be
-/// reported as unreadable.
-const ARCHIVE_EXTENSIONS: [&str; 12] = [
-    ".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".zip", ".tgz", ".tar", ".gz", ".7z", ".rar",
-    ".xz", ".bz2",
-];
 
 /// Maximum number of header bytes between the contents of two tar entries. The limit is needed
 /// because the `tar` crate reads a long file name into memory.
@@ -79,18 +74,6 @@ pub(crate) type ContentCopier<'a> = &'a mut dyn FnMut(&mut File) -> Result<(), U
 /// A callback that is called for each entry of an archive.
 pub(crate) type Visitor<'a> =
     &'a mut dyn FnMut(&Entry, ContentCopier<'_>) -> Result<(), UnpackError>;
-
-/// Returns `name` without its archive extension, or `None` if `name` has no archive extension.
-pub fn stem(name: &str) -> Option<&str> {
-    let lower = name.to_ascii_lowercase();
-    let suffix = ARCHIVE_EXTENSIONS.iter().find(|suffix| lower.ends_with(**suffix))?;
-    Some(&name[..name.len() - suffix.len()])
-}
-
-/// Returns `true` if `path` is a file with an archive extension.
-pub(crate) fn has_extension(path: &Path) -> bool {
-    path.file_name().is_some_and(|name| stem(&name.to_string_lossy()).is_some()) && path.is_file()
-}
 
 /// Returns `true` if `path` has the content of an archive or has an archive extension.
 pub(crate) fn is_archive(path: &Path) -> bool {
