@@ -45,6 +45,7 @@ mod student;
 mod style;
 mod toolkit;
 mod usage;
+mod watch;
 
 use std::fs::{self, File};
 use std::io::Write;

@@ -80,7 +80,7 @@ pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
         Command::New(args) => new::create_project(args, &base),
         Command::Setup(args) => setup::set_up_project(args, &base),
         Command::Link(args) => link::link_to_toolkit(&args, &base),
-        Command::Watch(args) => watch::watch_submission(&args, &base),
+        Command::Watch(args) => watch::watch_submission(&args, &cli.paths, &base),
         Command::Docs(args) => docs::build_docs(&args, &base),
         Command::TestProgram(args) => test_program::build_test_program(&args, base),
         Command::Toolkit(command) => toolkit::build_toolkit(&command, &base),

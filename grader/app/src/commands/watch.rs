@@ -3,116 +3,199 @@
 //! Each round starts `grader run` as a new process. This way, no state remains from the previous
 //! round, and the settings are read again.
 
-use std::collections::BTreeMap;
+mod files;
+mod triggers;
+
 use std::ffi::OsString;
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus};
-use std::time::{Duration, SystemTime};
+use std::io::{self, IsTerminal, Write};
+use std::ops::ControlFlow::{self, Break, Continue};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::PathBuf;
+use std::process::{Command, ExitStatus, Stdio};
 use std::{env, fs};
 
-use confine::files::Links;
-use confine::walk::{self, Walk};
 use jiff::ZonedDateTime;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::cli::{self, RunArgs};
-use crate::exit::{self, BUILD_FAILED, FLAKY, NO_TESTS, Result, TESTS_FAILED, USAGE};
-use crate::history::WATCH_VARIABLE;
+use self::files::WatchedFiles;
+use self::triggers::{Trigger, Triggers};
+use crate::cli::{self, CommandPaths, RunArgs};
+use crate::exit::{self, BUILD_FAILED, FLAKY, NO_TESTS, Result, TESTS_FAILED, UNDETERMINED, USAGE};
+use crate::history::{HistoryStore, SessionSummary, WATCH_VARIABLE};
 use crate::machine;
+use crate::outputs::destinations;
 use crate::plan::BaseConfig;
 use crate::signals::Interrupt;
-use crate::terminal;
+use crate::terminal::{self, keys};
 
-/// Interval at which the submission's files are polled for changes. File system notifications would
-/// save nothing for so few files, and they do not work on network folders.
-const POLL_INTERVAL: Duration = Duration::from_millis(150);
-
-/// Interval at which a round is polled for its exit status.
-const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// Maximum number of files that are polled for changes.
-const MAX_WATCHED_FILES: usize = 20_000;
-
-/// The modification time and the size in bytes of each watched file.
-type FileSnapshot = BTreeMap<PathBuf, (Option<SystemTime>, u64)>;
-
-/// Runs the tests after each change to the submission. After a failure, the failed tests run first,
-/// and the other tests run only when those pass.
-pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> {
+/// Runs the tests after each change to the submission, and returns the exit code when the user
+/// quits.
+pub(crate) fn watch_submission(
+    args: &RunArgs,
+    paths: &CommandPaths,
+    base: &BaseConfig,
+) -> Result<u8> {
     let source = base.find_source(&args.submission)?;
-    let settings = base.settings.file.as_ref().map(|file| file.path.clone());
-    let words = replace_watch_with_run(env::args_os().collect());
+    let settings = base.settings.file.as_ref().map(|file| file.path.as_path());
+    let history = base.history().ok();
+    let mut outputs = destinations::list(paths, settings);
+    outputs.extend(history.iter().map(|store| store.folder().to_owned()));
+    outputs.extend(["/dev/stdout", "/dev/stderr"].map(PathBuf::from));
+    let files = WatchedFiles::new(source.path(), settings, outputs);
     let saves_history = !args.no_history.unwrap_or(base.settings.history.off);
-    let interrupt = Interrupt::listen()?;
-    let mut is_failing = false;
-    let take_snapshot = || snapshot_files(source.path(), settings.as_deref());
-    let mut previous = take_snapshot();
-    if previous.len() == MAX_WATCHED_FILES {
-        terminal::warn(&format!(
-            "only the first {MAX_WATCHED_FILES} files of the submission are watched. Move large \
-             folders that are not part of your code out of the submission"
-        ));
-    }
-    let mut is_first = true;
-    loop {
-        if is_failing {
-            let mut rerun_words = words.clone();
-            rerun_words.push("--rerun-failed".into());
-            let status = spawn_grader(&rerun_words, &interrupt)?;
-            // Count a build error as a test failure, so that the full run below does not repeat the
-            // failed build.
-            is_failing = has_failures(status) || status.code() == Some(i32::from(BUILD_FAILED));
-        }
-        if !is_failing && interrupt.signal().is_none() {
-            let status = spawn_grader(&words, &interrupt)?;
-            // Exit if the first run rejects the command line, because no change to the submission
-            // can fix that.
-            if let Some(code) = status.code().filter(|_| is_first)
-                && [USAGE, NO_TESTS].map(i32::from).contains(&code)
-            {
-                return Ok(code as u8);
+    let watcher = Watcher {
+        words: replace_watch_with_run(env::args_os().collect()),
+        triggers: Triggers::new(files, Interrupt::listen()?),
+        history: history.filter(|_| saves_history && !args.rerun_failed),
+        submission: source.path().to_owned(),
+        is_failing: false,
+    };
+    watcher.watch()
+}
+
+/// The exit code of tests that ran to their end, or the trigger that stopped them.
+type Outcome = ControlFlow<Trigger, u8>;
+
+struct Watcher {
+    /// The command line of `grader run`.
+    words: Vec<OsString>,
+    triggers: Triggers,
+    /// The history in which `--rerun-failed` finds the failed tests, or `None` if a round cannot
+    /// add that option.
+    history: Option<HistoryStore>,
+    submission: PathBuf,
+    /// Whether the latest session in the history has failed tests, which should run first.
+    is_failing: bool,
+}
+
+impl Watcher {
+    fn watch(mut self) -> Result<u8> {
+        let mut previous_trigger = None;
+        loop {
+            clear_screen();
+            match previous_trigger {
+                None => self.triggers.files.warn_if_too_many(),
+                Some(trigger) => announce_round(trigger),
             }
-            is_failing = has_failures(status) && saves_history && !args.rerun_failed;
+            let (trigger, code) = match self.run_round(previous_trigger == Some(Trigger::RunAll))? {
+                // Exit if the first round rejects the command line, because no change to the
+                // submission can fix that.
+                Continue(code @ (USAGE | NO_TESTS)) if previous_trigger.is_none() => {
+                    return Ok(code);
+                }
+                Continue(code) => (self.triggers.wait(), code),
+                Break(trigger) => (trigger, UNDETERMINED),
+            };
+            match trigger {
+                Trigger::Signal(signal) => return Ok(exit::interrupted(signal)),
+                Trigger::Quit => return Ok(code),
+                _ => previous_trigger = Some(trigger),
+            }
         }
-        is_first = false;
-        if let Some(signal) = interrupt.signal() {
-            return Ok(exit::interrupted(signal));
+    }
+
+    /// Runs the failed tests first, unless `runs_all` is set. Runs all selected tests only when the
+    /// failed tests pass.
+    fn run_round(&mut self, runs_all: bool) -> Result<Outcome> {
+        if self.is_failing && !runs_all {
+            let outcome = self.run_tests(&["--rerun-failed"])?;
+            if self.is_failing || outcome.is_break() {
+                return Ok(outcome);
+            }
         }
-        terminal::tell("waiting for a file to change. Press Ctrl-C to quit\n");
-        let Some(snapshot) = wait_for_change(&previous, take_snapshot, &interrupt) else {
-            return Ok(exit::interrupted(interrupt.signal().unwrap_or_default()));
-        };
-        previous = snapshot;
-        terminal::tell(&format!(
-            "\n{}: a file changed, so the tests run again\n",
-            ZonedDateTime::now().strftime("%H:%M:%S")
-        ));
+        self.run_tests(&[])
+    }
+
+    /// Calls `grader run` with the additional `options`, and notes whether tests are failing.
+    fn run_tests(&mut self, options: &[&str]) -> Result<Outcome> {
+        let failed_session = self.is_failing.then(|| self.sessions().next()).flatten();
+        let outcome = self.spawn_grader(options)?;
+        match outcome {
+            Continue(TESTS_FAILED | FLAKY) => self.is_failing = self.history.is_some(),
+            // No test has run, so the same tests are still failing.
+            Continue(BUILD_FAILED) => {}
+            Continue(_) => self.is_failing = false,
+            Break(Trigger::Signal(_) | Trigger::Quit) => {}
+            Break(_) => {
+                if let Some(failed) = failed_session {
+                    self.remove_stopped_session(&failed.id);
+                }
+            }
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the stored sessions of the submission, newest first.
+    fn sessions(&self) -> impl Iterator<Item = SessionSummary> {
+        let entries = self.history.iter().flat_map(HistoryStore::entries);
+        // The sessions of the built-in reference solution have no path.
+        entries.filter(|entry| entry.path.as_ref().is_none_or(|path| *path == self.submission))
+    }
+
+    /// Removes the session that a stopped round has stored after the session `failed_id`.
+    ///
+    /// `--rerun-failed` reads only the latest session. It would miss a flaky test that has passed
+    /// its few runs before the stop.
+    fn remove_stopped_session(&self, failed_id: &str) {
+        let sessions: Vec<SessionSummary> = self.sessions().take(2).collect();
+        if let (Some(store), [stopped, failed]) = (&self.history, &sessions[..])
+            && failed.id == failed_id
+            && store.read_report(stopped).is_ok_and(|report| report.interrupted)
+        {
+            let _ = fs::remove_dir_all(store.folder().join(&stopped.id));
+        }
+    }
+
+    /// Runs `grader run` until it exits, or until a trigger stops it.
+    fn spawn_grader(&mut self, options: &[&str]) -> Result<Outcome> {
+        let to_error = |error| machine::fault("cannot start `grader run` to run the tests", error);
+        let name = &self.words[0];
+        let mut command = Command::new(env::current_exe().unwrap_or_else(|_| name.into()));
+        // Pass on the program name that the user typed, because the printed replay commands use it.
+        command.arg0(name).args(&self.words[1..]).args(options).env(WATCH_VARIABLE, "1");
+        if io::stdin().is_terminal() {
+            // Only the watcher may read keys and change the terminal's settings.
+            command.stdin(Stdio::null());
+        }
+        let mut grader = command.spawn().map_err(to_error)?;
+        loop {
+            if let Some(trigger) = self.triggers.poll() {
+                // A signal may have reached only this process. Always send SIGTERM, because a
+                // second Ctrl-C would end the round before it has written its reports.
+                let _ = kill_process(Pid::from_child(&grader), Signal::TERM);
+                grader.wait().map_err(to_error)?;
+                return Ok(Break(trigger));
+            }
+            if let Some(status) = grader.try_wait().map_err(to_error)? {
+                return Ok(Continue(exit_code(status)));
+            }
+        }
     }
 }
 
-/// Waits until the files differ from `previous`, and returns their new snapshot. Returns `None` if
-/// a signal arrives.
-///
-/// The files must be the same in two consecutive polls, because an editor empties a file before
-/// writing it, and a checkout takes time.
-fn wait_for_change(
-    previous: &FileSnapshot,
-    take_snapshot: impl Fn() -> FileSnapshot,
-    interrupt: &Interrupt,
-) -> Option<FileSnapshot> {
-    let mut last = previous.clone();
-    loop {
-        let _ = interrupt.receiver().recv_timeout(POLL_INTERVAL);
-        if interrupt.signal().is_some() {
-            return None;
-        }
-        let current = take_snapshot();
-        if current == last && current != *previous {
-            return Some(current);
-        }
-        last = current;
+fn exit_code(status: ExitStatus) -> u8 {
+    let signal_code = || exit::interrupted(status.signal().unwrap_or_default());
+    status.code().map_or_else(signal_code, |code| code as u8)
+}
+
+/// Clears the screen, but not the scrollback buffer. Does nothing if any output goes to a file or a
+/// pipe, or if this process is a background job.
+fn clear_screen() {
+    let is_dumb = env::var_os("TERM").is_some_and(|name| name == "dumb");
+    if keys::is_in_foreground(io::stdout()) && keys::is_in_foreground(io::stderr()) && !is_dumb {
+        // `terminal::tell` would remove the escape sequences if colours are turned off.
+        let _ = io::stderr().write_all(b"\x1b[H\x1b[2J");
     }
+}
+
+/// Prints the time and the reason for a new round.
+fn announce_round(trigger: Trigger) {
+    let reason = match trigger {
+        Trigger::FileChanged => "a file changed, so the tests run again",
+        Trigger::RunAll => "all selected tests run again",
+        _ => "the tests run again",
+    };
+    terminal::tell(&format!("\n{}: {reason}\n", ZonedDateTime::now().strftime("%H:%M:%S")));
 }
 
 /// Returns the command line `words` with the subcommand `watch` replaced by `run`.
@@ -126,47 +209,6 @@ fn replace_watch_with_run(words: Vec<OsString>) -> Vec<OsString> {
         words
     });
     candidates.into_iter().find(is_run).expect("the line was read with `watch` in it")
-}
-
-/// Runs one round, and returns its exit status. Stops the round if a signal arrives.
-fn spawn_grader(words: &[OsString], interrupt: &Interrupt) -> Result<ExitStatus> {
-    let to_error = |error| machine::fault("cannot start `grader run` to run the tests", error);
-    let mut command = Command::new(env::current_exe().unwrap_or_else(|_| words[0].clone().into()));
-    // Pass on the program name that the user typed, because the printed replay commands use it.
-    command.arg0(&words[0]).args(&words[1..]).env(WATCH_VARIABLE, "1");
-    let mut round = command.spawn().map_err(to_error)?;
-    while interrupt.signal().is_none() {
-        if let Some(status) = round.try_wait().map_err(to_error)? {
-            return Ok(status);
-        }
-        let _ = interrupt.receiver().recv_timeout(EXIT_POLL_INTERVAL);
-    }
-    // The signal may have reached only this process. Always send SIGTERM, because a second Ctrl-C
-    // would end the round before it has written its reports.
-    let _ = kill_process(Pid::from_child(&round), Signal::TERM);
-    round.wait().map_err(to_error)
-}
-
-fn has_failures(status: ExitStatus) -> bool {
-    status.code().is_some_and(|code| code == i32::from(TESTS_FAILED) || code == i32::from(FLAKY))
-}
-
-/// Returns a snapshot of the files in `folder` and of the file `settings`. Hidden files and cargo's
-/// `target` folder are skipped.
-fn snapshot_files(folder: &Path, settings: Option<&Path>) -> FileSnapshot {
-    let is_watched = |entry: &walk::Entry| entry.name() != "target" && !entry.is_hidden();
-    let entries =
-        Walk::new(folder, Links::Refused).entering(is_watched).flatten().filter(is_watched);
-    let explicit_paths = settings.into_iter().chain([folder]).map(Path::to_owned);
-    let stamp = |path: PathBuf| {
-        let metadata = fs::symlink_metadata(&path).ok().filter(|metadata| !metadata.is_dir())?;
-        Some((path, (metadata.modified().ok(), metadata.len())))
-    };
-    explicit_paths
-        .chain(entries.map(|entry| entry.path))
-        .filter_map(stamp)
-        .take(MAX_WATCHED_FILES)
-        .collect()
 }
 
 #[cfg(test)]
@@ -183,23 +225,5 @@ mod tests {
         assert_eq!(replaced("grader watch part1"), words("grader run part1"));
         let line = "grader --config watch watch --test watch";
         assert_eq!(replaced(line), words("grader --config watch run --test watch"));
-    }
-
-    #[test]
-    fn watch_detects_source_changes_but_ignores_target_and_git_folders() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let write = |file: &str, text: &str| {
-            let path = folder.path().join(file);
-            fs::create_dir_all(path.parent().expect("a parent")).expect("made");
-            fs::write(path, text).expect("written");
-        };
-        write("src/lib.rs", "one");
-        let before = snapshot_files(folder.path(), None);
-        assert_eq!(before.len(), 1);
-        write("target/debug/x", "built");
-        write(".git/index", "staged");
-        assert_eq!(snapshot_files(folder.path(), None), before);
-        write("src/lib.rs", "longer");
-        assert_ne!(snapshot_files(folder.path(), None), before);
     }
 }

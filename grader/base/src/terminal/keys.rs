@@ -2,6 +2,7 @@
 //! shown and can be read one at a time. Ctrl-C still works.
 
 use std::io;
+use std::os::fd::AsFd;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rustix::process::getpgrp;
@@ -39,24 +40,50 @@ impl Keys {
         if keyboard.is_taken {
             return None;
         }
-        if keyboard.original.is_some() {
-            keyboard.is_taken = true;
-            return Some(Self(()));
+        if keyboard.original.is_none() {
+            let original = tcgetattr(io::stdin()).ok().filter(|_| is_in_foreground(io::stdin()))?;
+            enter_key_mode(original.clone()).ok()?;
+            keyboard.original = Some(original);
         }
-        let original = tcgetattr(io::stdin()).ok()?;
-        if tcgetpgrp(io::stdin()).ok()? != getpgrp() {
-            return None;
-        }
-        let mut settings = original.clone();
-        settings.local_modes.remove(LocalModes::ECHO | LocalModes::ECHOCTL | LocalModes::ICANON);
-        // Make reads non-blocking. Ctrl-C discards unread input, so a read could otherwise block
-        // even though input was just reported as available.
-        settings.special_codes[SpecialCodeIndex::VMIN] = 0;
-        settings.special_codes[SpecialCodeIndex::VTIME] = 0;
-        tcsetattr(io::stdin(), OptionalActions::Now, &settings).ok()?;
-        *keyboard = Keyboard { original: Some(original), is_taken: true };
+        keyboard.is_taken = true;
         Some(Self(()))
     }
+
+    /// Returns the bytes that the user has typed since the last call, without waiting.
+    ///
+    /// Returns `None` if the terminal is gone. Also returns `None` while this process runs in the
+    /// background, because reading would suspend it.
+    pub fn read(&self) -> Option<Vec<u8>> {
+        // Hold the lock, so that the mode is never changed after `restore_terminal`.
+        let keyboard = lock_keyboard();
+        if keyboard.original.is_none() || !is_in_foreground(io::stdin()) {
+            return None;
+        }
+        // After Ctrl-Z and `fg`, the terminal has the shell's settings.
+        let settings = tcgetattr(io::stdin()).ok()?;
+        if settings.local_modes.contains(LocalModes::ICANON) {
+            enter_key_mode(settings).ok()?;
+        }
+        let mut bytes = [0; 64];
+        let length = rustix::io::read(io::stdin(), &mut bytes).ok()?;
+        Some(bytes[..length].to_vec())
+    }
+}
+
+/// Returns whether `stream` is the terminal of this process, and the process is not a background
+/// job.
+pub fn is_in_foreground(stream: impl AsFd) -> bool {
+    tcgetpgrp(stream).is_ok_and(|group| group == getpgrp())
+}
+
+/// Applies `settings` to the terminal, but with echo and line buffering turned off.
+fn enter_key_mode(mut settings: Termios) -> rustix::io::Result<()> {
+    settings.local_modes.remove(LocalModes::ECHO | LocalModes::ECHOCTL | LocalModes::ICANON);
+    // Make reads non-blocking. Ctrl-C discards unread input, so a read could otherwise block even
+    // though input was just reported as available.
+    settings.special_codes[SpecialCodeIndex::VMIN] = 0;
+    settings.special_codes[SpecialCodeIndex::VTIME] = 0;
+    tcsetattr(io::stdin(), OptionalActions::Now, &settings)
 }
 
 impl Drop for Keys {
@@ -68,7 +95,11 @@ impl Drop for Keys {
 /// Restores the original terminal settings if they were changed. Call this function when the
 /// command ends.
 pub fn restore_terminal() {
-    if let Some(original) = lock_keyboard().original.take() {
+    // In the background, the shell has already applied its own settings. Changing them would
+    // suspend this process.
+    if let Some(original) = lock_keyboard().original.take()
+        && is_in_foreground(io::stdin())
+    {
         // Discard pending input, because it was not meant for the shell. Ignore errors, because a
         // closed terminal does not need to be restored.
         let _ = tcsetattr(io::stdin(), OptionalActions::Flush, &original);

@@ -174,7 +174,14 @@ impl SubmissionSources {
 pub enum Command {
     /// Build a submission, run its tests and report the results
     Run(RunArgs),
-    /// Rerun the tests each time the submission changes, until you press Ctrl-C
+    /// Rerun the tests each time the submission changes
+    ///
+    /// The tests that failed last time run first. If you save a file while tests are running, the
+    /// tests start again.
+    ///
+    /// In a terminal, press Enter or `r` to rerun the tests, `a` to run all selected tests without
+    /// running the failed tests first, and `q` to quit. After `q`, the exit code is 0 only if the
+    /// latest tests have finished and passed.
     Watch(RunArgs),
     /// Grade the submissions of a whole class, or resume an unfinished grading
     Class(ClassArgs),

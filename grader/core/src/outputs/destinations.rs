@@ -66,6 +66,13 @@ pub fn clear(paths: &CommandPaths, discovered: DiscoveredFiles) -> Result<()> {
     results.into_iter().collect()
 }
 
+/// Returns the files and folders to which the command line or `settings_file` sends an output.
+pub fn list(paths: &CommandPaths, settings_file: Option<&Path>) -> Vec<PathBuf> {
+    let profile = paths.input("profile").and_then(|name| name.to_str());
+    let configured = settings_file.map_or_default(|file| settings::output_paths(file, profile));
+    paths.outputs.iter().chain(&configured).map(|(_, path)| path.clone()).collect()
+}
+
 /// The information that decides whether a destination may be written.
 struct Destinations<'a> {
     paths: &'a CommandPaths,

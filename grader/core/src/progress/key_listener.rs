@@ -1,9 +1,9 @@
 //! Listens for key presses in the terminal.
 
 use std::io;
-use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, poll};
 
@@ -40,9 +40,12 @@ impl Drop for KeyListener {
 /// The byte that Ctrl-D sends.
 const END_OF_INPUT: u8 = 4;
 
+/// Time that a background job waits for another program to read the pending input.
+const BACKGROUND_PAUSE: Duration = Duration::from_millis(100);
+
 /// Calls `on_key` for each key press, until the other end of `stop_receiver` is closed or the
 /// terminal is gone.
-fn listen(_keys: Keys, stop_receiver: UnixStream, on_key: fn()) {
+fn listen(keys: Keys, stop_receiver: UnixStream, on_key: fn()) {
     let stdin = io::stdin();
     loop {
         let mut poll_fds =
@@ -56,15 +59,15 @@ fn listen(_keys: Keys, stop_receiver: UnixStream, on_key: fn()) {
         if !stop_flags.is_empty() {
             return;
         }
-        let mut bytes = [0; 64];
-        match rustix::io::read(stdin.as_fd(), &mut bytes) {
-            // Ignore this byte. Programs that provide a pseudo-terminal, such as `script`, send it
-            // when their input ends.
-            Ok(1) if matches!(bytes[0], 0 | END_OF_INPUT) => {}
-            Ok(1..) => on_key(),
-            // Nothing was read, because Ctrl-C discarded the pending input.
-            Ok(_) if !stdin_flags.intersects(PollFlags::HUP | PollFlags::ERR) => {}
-            _ => return,
+        if stdin_flags.intersects(PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL) {
+            return;
+        }
+        match keys.read().as_deref() {
+            // Nothing is read if Ctrl-C has discarded the pending input. Programs that provide a
+            // pseudo-terminal, such as `script`, send one of these bytes when their input ends.
+            Some([] | [0 | END_OF_INPUT]) => {}
+            Some(_) => on_key(),
+            None => thread::sleep(BACKGROUND_PAUSE),
         }
     }
 }
