@@ -391,7 +391,11 @@ fn commands_suggest_grader_class_in_a_folder_of_submissions() {
     dir.write("class/bob/go.mod", "module lab");
     dir.write("class/bob/raft/raft.go", "package raft");
     dir.write("class/cyd/lab.tar.gz", "");
-    for words in ["run", "watch", "explore", "check", "replay --test a/b --seed 1"] {
+    dir.write("class/cyd/raft/raft.go", "package raft");
+    dir.write("course/go.mod", "module lab");
+    dir.write("course/raft/raft_test.go", "package raft\nfunc TestVote(t *testing.T) {}");
+    let go_run = "run --tests ../course";
+    for words in ["run", go_run, "watch", "explore", "check", "replay --test a/b --seed 1"] {
         let advice = "seems to contain 4 submissions. To grade all of them, run `grader class .`. \
                       To select one of them, pass it with `-S`, as in `-S 'ann lee'`";
         let error = error_in_class(words);
@@ -422,7 +426,7 @@ fn starter_warns_only_when_a_thread_function_is_never_started() {
     dir.plain_grader("new all labs").assert().success();
     let warnings = || {
         let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("starter-check");
-        let cargo = Command::from_std(dir.process(Path::new(env!("CARGO"))));
+        let cargo = Command::from_std(dir.process(Path::new("cargo")));
         let cargo = with_cargo_env(cargo).env("CARGO_TARGET_DIR", target);
         let check = cargo.current_dir(dir.path("labs")).args(["check", "--quiet"]).assert();
         String::from_utf8_lossy(&check.success().get_output().stderr).into_owned()

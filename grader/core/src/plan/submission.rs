@@ -161,11 +161,14 @@ impl Source {
         }
         let course = course?;
         let found = handed_in::all(&folder, &folder, &course, handed_in::DEPTH);
-        let mut package = search::require_single(&folder, found).package.map_err(|reason| {
-            let is_current = current_folder().is_ok_and(|current| current == folder);
-            let hint = is_current.then(|| suggest_class(&folder)).flatten();
-            hint.map_or_else(|| Stop::no_package(reason), Stop::no_package)
-        })?;
+        if found.len() > 1
+            && current_folder().is_ok_and(|current| current == folder)
+            && let Some(hint) = suggest_class(&folder)
+        {
+            return Err(Stop::no_package(hint));
+        }
+        let mut package =
+            search::require_single(&folder, found).package.map_err(Stop::no_package)?;
         if package.folder == folder && package.labs.is_empty() {
             // `folder` is the graded package itself. If the package is inside a copy of the lab's
             // folder tree, the other files of the lab are in the surrounding folders.
