@@ -1,6 +1,7 @@
 //! Serializes and deserializes messages with serde, in the postcard format.
 
 use std::convert::Infallible;
+use std::fmt;
 
 use postcard::ser_flavors::Flavor;
 use postcard::{DecodeError, DeserializerError, SerializerError};
@@ -12,20 +13,29 @@ const INITIAL_CAPACITY: usize = 64;
 
 /// The reason why a message cannot be encoded or decoded. Postcard's own errors print only the name
 /// of their variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CodecError {
-    #[error("the length of a sequence or map is not known in advance")]
     UnknownLength,
-    #[error("the type's `Serialize` implementation returned an error")]
     NotSerializable,
-    #[error("the message is too short for this type")]
     TooShort,
-    #[error("the message is too long for this type")]
     TooLong,
-    #[error("the message contains a value that is invalid for this type")]
     InvalidValue,
-    #[error("the type needs a format that stores field names, for example because of `untagged`")]
     NeedsFieldNames,
+}
+
+impl fmt::Display for CodecError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::UnknownLength => "the length of a sequence or map is not known in advance",
+            Self::NotSerializable => "the type's `Serialize` implementation returned an error",
+            Self::TooShort => "the message is too short for this type",
+            Self::TooLong => "the message is too long for this type",
+            Self::InvalidValue => "the message contains a value that is invalid for this type",
+            Self::NeedsFieldNames => {
+                "the type needs a format that stores field names, for example because of `untagged`"
+            }
+        })
+    }
 }
 
 /// Serializes `value` to bytes.

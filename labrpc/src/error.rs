@@ -1,6 +1,8 @@
 //! Defines the errors that an RPC can return.
 
 use std::any::type_name;
+use std::error::Error;
+use std::fmt;
 use std::panic::Location;
 
 use labrt::diagnosis::{self, Clue};
@@ -32,23 +34,31 @@ use crate::codec::CodecError;
 /// network.delete_server("1");
 /// assert_eq!(call("Raft.Term"), "try again");
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RpcError {
     /// No reply arrived. Possible causes are a lost request or reply, a disabled or unconnected
     /// client end, and a server that was removed. The caller cannot know whether the handler has
     /// run.
-    #[error("the RPC failed, because no reply arrived")]
     Failed,
     /// The server is running, but has no such service or method. The error message lists the
     /// server's methods. This error is also returned if a method needs the sender's ID, but the
     /// client end has no ID.
-    #[error("{0}")]
     NoMethod(String),
     /// The arguments or the reply could not be encoded, or could not be decoded as the expected
     /// type. The error message includes the method and the type.
-    #[error("{0}")]
     Codec(String),
 }
+
+impl fmt::Display for RpcError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Failed => "the RPC failed, because no reply arrived",
+            Self::NoMethod(message) | Self::Codec(message) => message,
+        })
+    }
+}
+
+impl Error for RpcError {}
 
 /// Identifies the message of a call that an encoding error refers to.
 #[derive(Clone, Copy, Debug)]

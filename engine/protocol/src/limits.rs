@@ -12,7 +12,9 @@ mod definition;
 pub use definition::{Field, RunLimit};
 
 use self::definition::{Check, Count, Seconds, define_limits};
-use crate::{Failure, FailureKind, Record};
+#[cfg(feature = "judge")]
+use crate::Record;
+use crate::{Failure, FailureKind};
 
 /// Time limit of a test that declares no other limit, in seconds on the run's clock.
 pub const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
@@ -26,6 +28,7 @@ define_limits! {
         details: "The limit is in simulated seconds, unless you use `--clock real`. By default, \
             each test uses its own limit.",
         check: Some(Check {
+            #[cfg(feature = "judge")]
             measure: |record| record.virtual_s,
             kind: FailureKind::TimeLimit,
             message: |used, limit| format!(
@@ -42,6 +45,7 @@ define_limits! {
         summary: "Fail a run that sends more than N RPCs",
         details: "By default, each test uses its own limit.",
         check: Some(Check {
+            #[cfg(feature = "judge")]
             measure: |record| record.rpcs as f64,
             kind: FailureKind::RpcLimit,
             message: |used, limit| format!("the run sent {used} RPCs, but the limit is {limit}"),
@@ -55,6 +59,7 @@ define_limits! {
         summary: "Fail a run that sends more than N bytes",
         details: "By default, each test uses its own limit.",
         check: Some(Check {
+            #[cfg(feature = "judge")]
             measure: |record| record.bytes as f64,
             kind: FailureKind::ByteLimit,
             message: |used, limit| format!(
@@ -91,6 +96,7 @@ impl Limits {
 
     /// Returns a failure for the first limit that the finished run in `record` exceeds, or `None`
     /// if the run is within all limits.
+    #[cfg(feature = "judge")]
     pub fn exceeded_by(&self, record: &Record) -> Option<Failure> {
         ALL.iter().find_map(|limit| limit.failure(*self, (limit.check?.measure)(record)))
     }

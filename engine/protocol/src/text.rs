@@ -1,11 +1,11 @@
 //! Parses and formats clocks and scheduling policies, as they appear in command-line flags and
 //! replay commands.
 
+use std::error::Error;
 use std::fmt;
 use std::str::FromStr;
 
 use serde::Serialize;
-use thiserror::Error;
 
 use crate::{Clock, Policy};
 
@@ -20,6 +20,7 @@ const DEFAULT_PCT_LENGTH: u64 = 10_000;
 
 /// Serializes a `Policy` as a string. The derived serde format is internally tagged, which the node
 /// protocol's postcard encoding cannot deserialize.
+#[cfg(feature = "judge")]
 pub(crate) mod as_text {
     use serde::{Deserialize, Deserializer, Serializer, de};
 
@@ -40,9 +41,16 @@ pub(crate) mod as_text {
 }
 
 /// The error for an invalid clock or policy string. The message lists the valid values.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("{0}")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError(String);
+
+impl fmt::Display for ParseError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Error for ParseError {}
 
 impl Clock {
     /// Returns the clock's name for use in a sentence, either `simulated` or `real`.

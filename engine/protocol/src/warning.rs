@@ -56,6 +56,7 @@ impl Warning {
     }
 }
 
+#[cfg(feature = "judge")]
 impl WarningKind {
     /// Returns the property or the location that this kind names.
     pub(crate) fn subject_mut(&mut self) -> Option<&mut String> {
@@ -79,6 +80,7 @@ impl fmt::Display for Warning {
 }
 
 /// Writes and reads the warnings of a record as the two JSON fields `warnings` and `warning_kinds`.
+#[cfg(feature = "judge")]
 pub(crate) mod stored {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

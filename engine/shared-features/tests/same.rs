@@ -50,15 +50,26 @@ fn enabling_labs_does_not_rebuild_dependencies() {
     );
 }
 
-/// Returns the third-party crates that have different features with `options` than in a build of
-/// the whole workspace.
+#[test]
+fn starter_does_not_compile_code_that_only_the_grader_needs() {
+    let crates =
+        crates_with_features("--edges normal,build --package contracts --no-default-features");
+    let names: Vec<&str> = crates.iter().filter_map(|line| line.split(' ').next()).collect();
+    for name in ["addr2line", "gimli", "object", "rustc-demangle", "thiserror"] {
+        assert!(!names.contains(&name), "{name} makes the first `cargo test` slower");
+    }
+    let protocol = crates.iter().find(|line| line.starts_with("protocol ")).expect("a dependency");
+    assert!(!protocol.ends_with("judge"), "{protocol}");
+}
+
+/// Returns the crates that have different features with `options` than in a build of the whole
+/// workspace. Of the workspace's own crates, only `labrt` and `protocol` are checked.
 fn rebuilt_dependencies(options: &str, workspace: &BTreeSet<String>) -> Vec<String> {
-    // Skip the workspace's own crates, which `cargo tree` prints with a path.
-    crates_with_features(options)
-        .difference(workspace)
-        .filter(|line| !line.contains(" (/"))
-        .cloned()
-        .collect()
+    // `cargo tree` prints the workspace's own crates with a path.
+    let is_checked = |line: &&String| {
+        !line.contains(" (/") || line.starts_with("labrt ") || line.starts_with("protocol ")
+    };
+    crates_with_features(options).difference(workspace).filter(is_checked).cloned().collect()
 }
 
 #[test]
@@ -80,7 +91,8 @@ fn testing_one_package_does_not_rebuild_dependencies() {
         let rebuilt = rebuilt_dependencies(&format!("--package {package}"), &workspace);
         assert_eq!(
             rebuilt, [""; 0],
-            "{package}: add the missing features to testing/test-features"
+            "{package}: add the missing features to testing/test-features. For `labrt` and \
+             `protocol`, add a dev-dependency to the package instead"
         );
     }
 }

@@ -1,7 +1,9 @@
 //! The form of an entry in the table of limits, and the macro that expands the table.
 
 use super::Limits;
-use crate::{Failure, FailureKind, Record};
+#[cfg(feature = "judge")]
+use crate::Record;
+use crate::{Failure, FailureKind};
 
 /// The type of a limit on a duration.
 pub(super) type Seconds = f64;
@@ -42,6 +44,7 @@ pub enum Field {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Check {
     /// Returns the measured value of a finished run.
+    #[cfg(feature = "judge")]
     pub(super) measure: fn(&Record) -> f64,
     /// The kind of the failure.
     pub(super) kind: FailureKind,

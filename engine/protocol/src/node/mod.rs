@@ -27,14 +27,17 @@
 //! | [`frame`] | encodes messages as size-limited frames |
 //! | [`thread`] | the state of a thread |
 
+#[cfg(feature = "judge")]
 pub mod frame;
 pub mod object;
 pub mod thread;
+#[cfg(feature = "judge")]
 pub mod turn;
 
 pub use object::{NodeCall, Object, Value};
 pub use serde_bytes::ByteBuf;
 pub use thread::{Held, Thread, Wait};
+#[cfg(feature = "judge")]
 pub use turn::{Answer, CONSTRUCTOR_CALL, CallError, Event, Output, Report, Start, Turn};
 
 /// Version of the protocol between the judge and a node. Both must use the same version.

@@ -468,7 +468,8 @@ impl Labs {
         let has_mapreduce = self.with_bases().any(|lab| lab.name == "mapreduce");
         let toolkit_lines = names.into_iter().map(|name| {
             let line = format!("{name} = {}", toolkit_dependency(name));
-            if name == "contracts" && !has_mapreduce {
+            // These default features take long to compile. `grader` builds the suites with them.
+            if name == "labrt" || (name == "contracts" && !has_mapreduce) {
                 return line.replace(" }", ", default-features = false }");
             }
             line
@@ -507,7 +508,7 @@ mod tests {
     fn lab_dependencies_list_local_crates_before_third_party_crates() {
         let expected = [
             r#"contracts = { path = "toolkit/engine/contracts", default-features = false }"#,
-            r#"labrt = { path = "toolkit/engine/labrt" }"#,
+            r#"labrt = { path = "toolkit/engine/labrt", default-features = false }"#,
             r#"tracing = { version = "0.1.44", default-features = false, features = ["std"] }"#,
         ];
         assert_eq!(Labs::from_name("bank").expect("a lab").dependencies(), expected);

@@ -1,18 +1,4 @@
-//! Resolves addresses to functions and source lines, using the running program's debug information.
-//!
-//! A guest simulation (one whose clock another process controls) has no file access. Its process
-//! must therefore [open](open) the executable before it gives up that access. Reading the debug
-//! information is slow and needs a large stack (see [`with_stack`](crate::with_stack)).
-//!
-//! ```
-//! use labrt::symbols;
-//!
-//! fn elect() {}
-//!
-//! symbols::open();
-//! // Add 1, because `look_up` expects a return address and resolves the byte before it.
-//! symbols::look_up(elect as fn() as usize + 1, |symbol| println!("{:?}", symbol.readable_name()));
-//! ```
+//! Reads the running program's debug information.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -26,21 +12,9 @@ use addr2line::{Context, Location};
 use object::read::elf::ElfFile64;
 use object::{Object, ObjectSection, ObjectSymbol};
 
-use super::executable::Executable;
-use super::worker::{arena, kept_between_runs};
-
-/// The function and the source location that an address resolves to.
-#[derive(Clone, Copy, Debug)]
-pub struct Symbol<'a> {
-    /// The path of the source file, as it was passed to the compiler.
-    pub file: Option<&'a Path>,
-    /// The line number, starting at 1. It is 0 if the line is unknown.
-    pub line: u32,
-    /// The column number, starting at 1. It is 0 if the column is unknown.
-    pub column: u32,
-    /// The mangled name of the function.
-    pub name: Option<&'a str>,
-}
+use super::Symbol;
+use crate::os::executable::Executable;
+use crate::os::worker::{arena, kept_between_runs};
 
 impl Symbol<'_> {
     /// Returns the demangled name of the function.
@@ -68,14 +42,8 @@ pub fn look_up(address: usize, callback: impl FnMut(Symbol<'_>)) {
 ///
 /// This function is fast. In contrast, the first [lookup](look_up) of an address in a crate takes
 /// time proportional to the size of the crate, and the standard library is large.
-pub(super) fn crate_root_file(address: usize) -> Option<&'static Path> {
+pub(in crate::os) fn crate_root_file(address: usize) -> Option<&'static Path> {
     with_debug_info(address, |debug_info, address| debug_info.crate_root_file(address))
-}
-
-/// Returns whether `address` is in the program's executable rather than in a shared library. This
-/// function may be called from a signal handler.
-pub(crate) fn is_in_executable(address: usize) -> bool {
-    Executable::find().contains(address)
 }
 
 kept_between_runs! {
@@ -249,7 +217,7 @@ mod tests {
         });
         let (name, file, line) = symbols.pop().expect("a function");
         assert!(name.unwrap().contains("tests::looked_for"));
-        assert!(file.unwrap().ends_with("os/symbols.rs"));
+        assert!(file.unwrap().ends_with("os/symbols/debug_info.rs"));
         assert!(looked_for().abs_diff(line) < 3, "{line}");
     }
 
