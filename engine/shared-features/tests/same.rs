@@ -55,7 +55,9 @@ fn starter_does_not_compile_code_that_only_the_grader_needs() {
     let crates =
         crates_with_features("--edges normal,build --package contracts --no-default-features");
     let names: Vec<&str> = crates.iter().filter_map(|line| line.split(' ').next()).collect();
-    for name in ["addr2line", "gimli", "object", "rustc-demangle", "thiserror"] {
+    for name in
+        ["addr2line", "gimli", "object", "rustc-demangle", "thiserror", "tracing-attributes"]
+    {
         assert!(!names.contains(&name), "{name} makes the first `cargo test` slower");
     }
     let protocol = crates.iter().find(|line| line.starts_with("protocol ")).expect("a dependency");
