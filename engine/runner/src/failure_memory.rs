@@ -158,7 +158,9 @@ impl FailureMemory {
             return Ok(());
         }
         let change = |failures: &mut Vec<RememberedFailure>| {
-            results.iter().for_each(|results| apply(failures, results, command_id));
+            for results in results {
+                apply(failures, results, command_id);
+            }
         };
         fs::create_dir_all(self.0.parent().unwrap_or(Path::new(".")))
             .and_then(|()| shared_file::update(&self.0, change).map(drop))
@@ -224,17 +226,35 @@ pub fn announcement<'a>(
     failures: impl IntoIterator<Item = &'a RememberedFailure>,
 ) -> Option<String> {
     let failures: Vec<_> = failures.into_iter().collect();
-    let runs: u64 = failures.iter().map(|failure| failure.missing_passes()).sum();
-    let runs = format!("{runs} more {}", if runs == 1 { "run" } else { "runs" });
     let has_seed = failures.iter().any(|failure| failure.run_to_repeat().is_some());
     let seeds = if has_seed { ", failed seed first" } else { "" };
-    match failures[..] {
-        [] => None,
-        [failure] => {
-            Some(format!("{} failed before, and must pass {runs}{seeds}", failure.test.id))
-        }
-        _ => Some(format!("{} tests failed before, and must pass {runs}{seeds}", failures.len())),
-    }
+    let (tests, runs) = describe(&failures)?;
+    Some(format!("{tests} failed before, and must pass {runs}{seeds}"))
+}
+
+/// Returns a note that `failures` are still remembered, although their tests have just passed.
+/// `count_option` is the option with which the user has limited the runs, if any.
+pub fn reminder<'a>(
+    failures: impl IntoIterator<Item = &'a RememberedFailure>,
+    count_option: Option<&str>,
+) -> Option<String> {
+    let (tests, runs) = describe(&failures.into_iter().collect::<Vec<_>>())?;
+    let change = count_option.map_or_default(|option| format!(" without `{option}`"));
+    Some(format!(
+        "note: {tests} failed before, and must still pass {runs}. To continue, run the tests \
+         again{change}"
+    ))
+}
+
+/// Describes the tests of `failures`, and their missing runs. Returns `None` for an empty list.
+fn describe(failures: &[&RememberedFailure]) -> Option<(String, String)> {
+    let tests = match failures {
+        [] => return None,
+        [failure] => failure.test.id.clone(),
+        _ => format!("{} tests", failures.len()),
+    };
+    let runs: u64 = failures.iter().map(|failure| failure.missing_passes()).sum();
+    Some((tests, format!("{runs} more {}", if runs == 1 { "run" } else { "runs" })))
 }
 
 #[cfg(test)]
@@ -268,7 +288,9 @@ mod tests {
     fn missing_after(commands: &[&[TestResults]]) -> Vec<u64> {
         let mut failures = Vec::new();
         for (number, results) in commands.iter().enumerate() {
-            results.iter().for_each(|results| apply(&mut failures, results, &number.to_string()));
+            for results in *results {
+                apply(&mut failures, results, &number.to_string());
+            }
         }
         failures.iter().map(RememberedFailure::missing_passes).collect()
     }

@@ -25,7 +25,7 @@ fn insert_code(lab: &StudentLab, code: &str) {
     lab.edit("src/server.rs", &[[head, &format!("{head} {code}")]]);
 }
 
-/// Inserts a bug that fails one run in ten with three servers. Each `version` fails with other seeds.
+/// Inserts a bug that fails one run in ten. Each `version` fails with other seeds.
 fn insert_rare_bug(lab: &StudentLab, version: u32) {
     let draw = "rand::RngExt::random_range(&mut labrt::rand::rng(), 0..30)";
     insert_code(lab, &format!("assert!({draw} != {version}, \"rare\");"));
@@ -55,11 +55,18 @@ fn rare_failure_is_remembered_by_both_commands_until_it_is_fixed() {
     let output = cargo_test(CARGO_FAILED);
     assert!(!output.contains("run 1 of"), "{output}");
     let new_seed = text_between(&output, "LAB_SEED=", " ");
-    assert_contains_all(&lab.grader("replay", TESTS_FAILED), &[new_seed, "is identical"]);
+    assert_contains_all(&lab.grader("replay", PASSED), &[new_seed, "is identical"]);
+    let from_seed = lab.grader(&format!("replay --seed {new_seed}"), TESTS_FAILED);
+    assert_contains_all(&from_seed, &["is identical"]);
     insert_rare_bug(&lab, 2);
     assert_contains_all(&lab.grader(&format!("run {ELECTION_TEST}"), FLAKY), &[ANNOUNCEMENT]);
 
+    insert_rare_bug(&lab, 3);
+    assert_contains_all(&lab.grader("run --rerun-failed", FLAKY), &[ANNOUNCEMENT]);
+
     insert_code(&lab, "");
+    let counted = lab.grader(&format!("run {ELECTION_TEST} --count 1"), PASSED);
+    assert_contains_all(&counted, &["must still pass", "again without `--count`"]);
     for (prefix, options) in [
         ("", "--count 1"),
         ("", "--seed 5"),
@@ -93,6 +100,7 @@ fn cargo_test_uses_the_memory_only_without_a_seed_or_count_and_outside_ci() {
         assert!(!cargo_test(variables, CARGO_FAILED).contains(ANNOUNCEMENT), "{variables}");
     }
     assert_contains_all(&cargo_test("NEXTEST=1", CARGO_FAILED), &[ANNOUNCEMENT]);
+    assert_contains_all(&lab.grader("run --rerun-failed", TESTS_FAILED), &["1 test: 1 fail"]);
     lab.grader("history --clear", PASSED);
     assert!(!cargo_test("", CARGO_FAILED).contains(ANNOUNCEMENT));
 }
@@ -198,6 +206,17 @@ fn timed_session_with_failfast_runs_until_the_first_failure() {
         totals["runs"].as_u64().expect("a number")
     });
     assert!(runs_before_failure.into_iter().any(|runs| runs > 2));
+}
+
+#[test]
+fn replay_prefers_a_complete_name_to_the_start_of_a_failed_test() {
+    let dir = TestDir::new();
+    let catalogue = read(&dir.path("catalogue.json")).replace("broken/exits", "broken/fail");
+    dir.write("catalogue.json", &catalogue);
+    dir.grader("run broken").assert().code(TESTS_FAILED);
+    dir.grader("replay broken/fail").assert().success().stdout_eq("broken/fail, seed [..]\n...");
+    let from_session = "broken/fails, seed [..], from session [..]\n...";
+    dir.grader("replay TestFail").assert().success().stdout_eq(from_session);
 }
 
 #[test]

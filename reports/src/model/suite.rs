@@ -18,7 +18,7 @@ pub struct SuiteReport {
     /// The clock that the suite's runs used, or `None` if they used the session's clock.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default, with = "Option<crate::schema::Names<Clock>>"))]
-    pub(crate) clock: Option<Clock>,
+    pub clock: Option<Clock>,
     /// Whether the suite's tests check the submission's source code instead of running it. Each
     /// such check is performed once and is counted as one run. A source check has no seeds, failure
     /// rates or resource costs.

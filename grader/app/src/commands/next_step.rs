@@ -9,6 +9,7 @@ use protocol::{Catalogue, Clock, FailureKind, SuiteInfo, SuiteKind};
 use reports::model::{FailureGroup, Report, SuiteReport, Totals};
 use reports::replay;
 
+use crate::history::WATCH_VARIABLE;
 use crate::lab::{RAFT, RAFT_INTERNALS};
 
 /// Number of runs per test that is enough to reveal most intermittent bugs.
@@ -112,6 +113,9 @@ fn choose_advice(
                 "run `grader run {id}` to look for the faulty function. That suite tests each \
                  function separately"
             ));
+        }
+        if std::env::var_os(WATCH_VARIABLE).is_some() {
+            return None;
         }
         "after you change your code, run `grader run --rerun-failed` to repeat only the failed \
          tests"

@@ -36,6 +36,7 @@ use crate::session::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::terminal;
+use choice::Choice;
 pub(super) use code_origin::remove_foreign_paths;
 use comparison::Comparison;
 use debug::Debugger;
@@ -49,23 +50,16 @@ use why::CauseAnalysis;
 pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let short_command = short_command(&args);
     let is_source_given = args.submission.is_given();
-    let (args, recorded) = choice::choose_run(args, &base)?;
+    let Choice { args, recorded, is_remembered } =
+        choice::choose_run(args, &base, |args| full_test_name(args, &base))?;
     args.scenario.iter().try_for_each(crate::lab::check_roles)?;
     base.start_date = args.date.unwrap_or_default();
     let views = TraceViews::open(&args)?;
-    // Use the default settings for the simulation, because a replay's command line contains
-    // everything that affects the run. Other parts of the settings file, such as the build options,
-    // still apply.
-    let mut run_environment = RunEnvironment::new(&args.world, &Settings::default());
-    views.check_search(run_environment.clock)?;
+    views.check_search(args.world.clock.unwrap_or_default())?;
     let source = find_submission(&args, &mut base)?;
+    let mut run_environment = environment_for(&args, &source, &base);
     if args.world.vlevel.is_none() {
         run_environment.vlevel = rust_log_level(&source).unwrap_or(0);
-    }
-    // A printed replay command has the option `--was`. If it has no `--isolation`, the original run
-    // was isolated.
-    if args.was.is_none() && isolation::is_own_code(&source, &args.submission, &base.settings) {
-        run_environment.mark_trusted();
     }
     let debugger = args.debug.then(|| Debugger::for_submission(&source, &base)).transpose()?;
 
@@ -137,6 +131,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         result: &result,
         line: &line,
         recorded: recorded.as_ref(),
+        is_remembered,
         previous_mark: args.was.unwrap_or_default(),
         debugger_warning: changed_by_debugger,
         is_explained,
@@ -144,6 +139,29 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         source: &source,
     };
     comparison.print(screen)
+}
+
+/// Returns the conditions of the run. They do not depend on the settings file, because a replay's
+/// command line contains everything that affects the run.
+fn environment_for(args: &ReplayArgs, source: &Source, base: &BaseConfig) -> RunEnvironment {
+    let mut environment = RunEnvironment::new(&args.world, &Settings::default());
+    // A printed replay command has the option `--was`. If it has no `--isolation`, the original run
+    // was isolated.
+    if args.was.is_none() && isolation::is_own_code(source, &args.submission, &base.settings) {
+        environment.mark_trusted();
+    }
+    environment
+}
+
+/// Returns the complete name of the one test that `args` specifies. Returns `None` if there is no
+/// such test, or if the submission cannot be built.
+fn full_test_name(args: &ReplayArgs, base: &BaseConfig) -> Option<String> {
+    let source = base.find_source(&args.submission).ok()?;
+    let environment = environment_for(args, &source, base);
+    let harness =
+        build_harness(&source, args, &environment, base, &Interrupt::listen().ok()?).ok()?;
+    let (_, test) = find_test(&harness.catalogue, args.test.as_deref()?).ok()?;
+    Some(format!("{}::{}", test.id, test.course_name))
 }
 
 /// Returns whether the submission's output is printed while the run executes.
@@ -227,7 +245,7 @@ fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
         return Err(Stop::usage("`--date` works only for labs in Go. Remove `--date`"));
     }
     if let Some(test) = &args.test {
-        base.add_own_test(&source, test);
+        base.add_matching_own_tests(&source, test);
     }
     Ok(source)
 }

@@ -211,6 +211,12 @@ impl RunCommand<'_> {
     fn check_before_build(&self) -> Result<()> {
         self.base.settings.check_file_near(self.plan.source.path(), self.outputs.gives_points())?;
         if self.outputs.gives_points() {
+            if self.plan.duration.is_some() {
+                return Err(Stop::usage(
+                    "cannot award points with `--for`, because the number of runs would depend on \
+                     the speed of this machine. Use `--count` instead",
+                ));
+            }
             self.plan.scoring.check_run_count(self.plan.tests.count)?;
             self.plan.tests.reject_fail_fast()?;
         }

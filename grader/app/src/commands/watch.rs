@@ -112,10 +112,9 @@ impl Watcher {
         let outcome = self.spawn_grader(options)?;
         match outcome {
             Continue(TESTS_FAILED | FLAKY) => self.is_failing = self.history.is_some(),
-            // No test has run, so the same tests are still failing.
-            Continue(BUILD_FAILED) => {}
+            // After a failed build, the same tests are still failing.
+            Continue(BUILD_FAILED) | Break(Trigger::Signal(_) | Trigger::Quit) => {}
             Continue(_) => self.is_failing = false,
-            Break(Trigger::Signal(_) | Trigger::Quit) => {}
             Break(_) => {
                 if let Some(failed) = failed_session {
                     self.remove_stopped_session(&failed.id);

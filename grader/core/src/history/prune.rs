@@ -32,7 +32,7 @@ const MAX_UNFINISHED_AGE: Duration = Duration::from_hours(24);
 
 impl HistoryStore {
     /// Removes the sessions that are too old at the time `now`, and the oldest sessions beyond the
-    /// count limit. Also forgets the failures of packages that were not tested within the age limit.
+    /// count limit. Also removes the failure memories that exceed the age limit.
     ///
     /// # Errors
     /// Fails if a session cannot be removed.

@@ -8,7 +8,7 @@ use reports::TestVerdict;
 use reports::model::TestReport;
 use reports::units::{count, plural};
 
-use super::memory::parse_replay;
+use super::memory::{MemoryPlan, is_newer_than, parse_replay};
 use super::submission::Source;
 use super::{BaseConfig, TestPlan};
 use crate::cli::TestArgs;
@@ -16,9 +16,9 @@ use crate::cli::values::{Count, Seed};
 use crate::exit::{Result, Stop};
 use crate::terminal;
 
-/// Returns a plan for the tests that did not pass in the latest session of `source`. The plan
-/// repeats the same runs, unless the flags specify a different count or seed. If there are no such
-/// tests, returns the usual plan for all tests.
+/// Returns a plan for the tests that did not pass in the latest session of `source`, or that have
+/// failed under `cargo test` since. The plan repeats the same runs, unless the flags specify a
+/// different count or seed. If there are no such tests, returns the usual plan for all tests.
 ///
 /// # Errors
 /// Fails if the history has no session of this submission, or if the session's report cannot be
@@ -27,11 +27,19 @@ pub(super) fn plan_rerun(
     mut args: TestArgs,
     source: &Source,
     base: &BaseConfig,
+    memory: Option<&MemoryPlan>,
 ) -> Result<TestPlan> {
+    let remembered = memory.map_or(&[][..], MemoryPlan::failures);
     let store = base.history()?;
     let path = base.reported_path(source);
     let latest = store.entries().into_iter().find(|entry| entry.path.as_deref() == path);
     let Some(latest) = latest else {
+        if !remembered.is_empty() {
+            let mut plan = TestPlan::new(args, &base.settings)?;
+            plan.selection.only_ids =
+                Some(remembered.iter().map(|failure| failure.test.id.clone()).collect());
+            return Ok(plan);
+        }
         let (path, store) = (source.path().display(), store.folder().display());
         return Err(Stop::usage(format!(
             "cannot rerun the failed tests, because the history folder `{store}` contains no \
@@ -46,7 +54,10 @@ pub(super) fn plan_rerun(
         ));
     }
     let not_passed = || report.tests().filter(|test| test.verdict != TestVerdict::Pass);
-    let rerun_ids: BTreeSet<String> = not_passed().map(|test| test.id.clone()).collect();
+    let newer_failures = remembered.iter().filter(|failure| is_newer_than(failure, &report));
+    let ids =
+        not_passed().map(|test| &test.id).chain(newer_failures.map(|failure| &failure.test.id));
+    let rerun_ids: BTreeSet<String> = ids.cloned().collect();
     if rerun_ids.is_empty() {
         terminal::warn(&format!(
             "no test failed in the latest session (`{}`), so `--rerun-failed` is ignored",

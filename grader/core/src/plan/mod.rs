@@ -9,12 +9,12 @@ pub mod jobs;
 pub mod late;
 pub mod limits;
 pub mod memory;
-mod mistaken_seed;
 mod run;
 pub mod scoring;
 pub mod search;
 pub mod seeds;
 pub mod select;
+pub mod stored_seeds;
 pub mod submission;
 mod test_source;
 pub mod toolkit;
@@ -288,14 +288,14 @@ impl BaseConfig {
         }
     }
 
-    /// Adds the test `id` for a replay, if the submission `source` defines it in its own settings
-    /// file. Errors in that file are ignored, so that they cannot prevent the replay of another
-    /// test.
-    pub fn add_own_test(&mut self, source: &Source, id: &str) {
-        let test =
-            self.settings.author_tests(source.path()).ok().and_then(|mut tests| tests.remove(id));
-        if let Some(test) = test {
-            self.settings.build.changes.entry(id.to_owned()).or_insert(test);
+    /// Adds the tests that match `name` for a replay, if the submission `source` defines them in
+    /// its own settings file. Errors in that file are ignored, so that they cannot prevent the
+    /// replay of another test.
+    pub fn add_matching_own_tests(&mut self, source: &Source, name: &str) {
+        let tests = self.settings.author_tests(source.path()).unwrap_or_default();
+        for (id, test) in tests.into_iter().filter(|(id, _)| select::name::refers_to(name, id, ""))
+        {
+            self.settings.build.changes.entry(id).or_insert(test);
         }
     }
 

@@ -9,10 +9,10 @@ use super::memory::MemoryPlan;
 use super::scoring::ScoringRules;
 use super::select::Coverage;
 use super::submission::Source;
-use super::{BaseConfig, TestPlan, failed, isolation, mistaken_seed, rust_log_level, test_source};
+use super::{BaseConfig, TestPlan, failed, isolation, rust_log_level, stored_seeds, test_source};
 use crate::cli::values::{Count, Seed};
 use crate::cli::{RunArgs, shard_file};
-use crate::exit::{Result, Stop};
+use crate::exit::Result;
 use crate::terminal::Detail;
 
 /// The resolved options of `grader run`.
@@ -62,30 +62,24 @@ impl RunPlan {
         let settings = &base.settings;
         let is_own_code = isolation::is_own_code(&source, &args.submission, settings);
         let saves_history = !args.no_history.unwrap_or(settings.history.off);
-        let memory = MemoryPlan::new(&args, &source, base).filter(|_| saves_history);
-        args.tests.names = args.names;
         let no_run = args.tests.no_run;
         let shard = args.shard.validated_shard(args.tests.batch.seed.or(settings.seed))?;
         let is_graded = gives_points || shard.is_some();
+        let memory = MemoryPlan::new(&args, &source, base).filter(|_| saves_history && !is_graded);
+        args.tests.names = args.names;
         if !is_graded {
             args.tests.world.vlevel = args.tests.world.vlevel.or_else(|| rust_log_level(&source));
         }
         let shows_output = base.detail == Detail::All || args.tests.world.vlevel > Some(0);
         if let Some(Seed(seed)) = args.tests.batch.seed.filter(|_| !is_graded && !protocol::is_ci())
         {
-            mistaken_seed::check(seed, &source, base)?;
+            stored_seeds::check_base_seed(seed, &source, base)?;
         }
         if args.duration.is_some() {
-            if gives_points {
-                return Err(Stop::usage(
-                    "cannot award points with `--for`, because the number of runs would depend on \
-                     the speed of this machine. Use `--count` instead",
-                ));
-            }
             args.tests.count = Some(Count::ONE);
         }
         let mut tests = if args.rerun_failed {
-            failed::plan_rerun(args.tests, &source, base)?
+            failed::plan_rerun(args.tests, &source, base, memory.as_ref())?
         } else {
             TestPlan::new(args.tests, settings)?
         };
@@ -112,9 +106,8 @@ impl RunPlan {
             tests.environment.mark_trusted();
         }
         isolation::validate(tests.environment.isolation, &source)?;
-        let memory = memory.filter(|_| !is_graded);
         Ok(Self {
-            memory: if is_for_points { memory.map(MemoryPlan::without_added_runs) } else { memory },
+            memory: if is_for_points { memory.map(MemoryPlan::only_recording) } else { memory },
             duration: args.duration.map(|time| time.0),
             shows_output: shows_output && !is_graded && !base.hides_tests(),
             source,

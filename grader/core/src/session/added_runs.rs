@@ -1,5 +1,5 @@
-//! Decides which runs a session adds to its planned runs, for `--for` and for tests that have failed
-//! before.
+//! Decides which runs a session adds to its planned runs, for `--for` and for tests that have
+//! failed before.
 //!
 //! A remembered failed run is repeated before all planned runs, and takes the first free iteration
 //! number. The other added runs follow the planned runs. An added run that has not started when its

@@ -44,6 +44,8 @@ struct TestProgress {
     started_runs: u64,
     /// Number of runs that have finished.
     finished_runs: u64,
+    /// The iteration number after the highest iteration that has finished.
+    end_iteration: u64,
     /// Whether the final verdict of the test has already been reported.
     is_decided: bool,
 }
@@ -90,7 +92,9 @@ impl<'a> Collector<'a> {
         run: &FinishedRun,
     ) -> (RunOutcome, RunEffect) {
         let result = &run.result;
-        self.test_progress[job.test].finished_runs += 1;
+        let progress = &mut self.test_progress[job.test];
+        progress.finished_runs += 1;
+        progress.end_iteration = progress.end_iteration.max(job.iteration + 1);
         self.forecast.iter_mut().for_each(|forecast| forecast.record_run(job.test, run));
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
@@ -203,6 +207,14 @@ impl<'a> Collector<'a> {
     /// Returns the number of finished runs of the test with index `test`.
     pub(crate) fn finished_runs(&self, test: usize) -> u64 {
         self.test_progress[test].finished_runs
+    }
+
+    /// Counts the added runs of each test as planned, up to the last one that has finished.
+    /// `--rerun-failed` then repeats that run too, even if an earlier run was cancelled.
+    pub(crate) fn plan_added_runs(&mut self, session: &Session) {
+        for (test, progress) in session.tests.iter().zip(&self.test_progress) {
+            self.aggregate.plan(&test.id, progress.end_iteration.max(session.count));
+        }
     }
 
     /// Returns whether any run of the first `iterations` iterations is missing. Tests that were

@@ -289,12 +289,9 @@ impl Session {
         reporter: &mut dyn Reporter,
     ) {
         self.run_iterations(self.count..u64::MAX, holder, cancel, collector, reporter);
-        for (index, test) in self.tests.iter().enumerate() {
-            let runs = collector.finished_runs(index).max(self.planned_runs(index));
-            collector.aggregate.plan(&test.id, runs);
-            if !cancel.is_cancelled() {
-                self.report_final_verdict(index, collector, reporter);
-            }
+        collector.plan_added_runs(self);
+        for test in (0..self.tests.len()).filter(|_| !cancel.is_cancelled()) {
+            self.report_final_verdict(test, collector, reporter);
         }
     }
 

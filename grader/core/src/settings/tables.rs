@@ -193,7 +193,7 @@ impl TryFrom<f64> for Percent {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct HistorySettings {
-    /// Do not store any sessions, like `--no-history`.
+    /// Do not store sessions or remember failures, like `--no-history`.
     pub off: bool,
     /// Folder that stores the sessions. See `--history`.
     pub(crate) folder: Option<PathBuf>,

@@ -48,7 +48,7 @@ use runner::solo_run::SoloRuns;
 use runner::{CancelToken, Ending, Program, RunResult, Workers};
 
 use crate::judge::TestRunner;
-use crate::settings::{Settings, WarningPolicy};
+use crate::settings::{COUNT_VAR, Settings, WarningPolicy};
 use crate::setup::{self, ListedTest};
 use crate::{Harness, judge};
 use printer::{Outcome, Printer};
@@ -134,7 +134,11 @@ fn list_or_run(harness: Harness) -> io::Result<bool> {
     let mut printer =
         Printer::start(arguments, selected.iter().map(|trial| &*trial.name).collect())?;
     session.run_in_parallel(&selected, &mut printer)?;
-    printer.finish(trials.len() - selected.len())
+    let has_passed = printer.finish(trials.len() - selected.len())?;
+    if let Some(note) = session.reminder(&selected).filter(|_| has_passed) {
+        eprintln!("{note}");
+    }
+    Ok(has_passed)
 }
 
 /// Returns the verbosity that `RUST_LOG` asks for, and tells the user how to see that log.
@@ -223,6 +227,15 @@ impl Session<'_> {
     fn remembered_failure(&self, listed: ListedTest<'_>) -> Option<&RememberedFailure> {
         let key = self.test_key(listed);
         self.remembered.iter().find(|failure| failure.test == key)
+    }
+
+    /// Returns a note about the tests among `trials` whose failures are still remembered.
+    fn reminder(&self, trials: &[&Trial<'_>]) -> Option<String> {
+        let failures = self.memory.as_ref().filter(|_| self.settings.seed.is_none())?.failures();
+        let tests = trials.iter().filter_map(|trial| trial.test.as_ref().ok());
+        let keys: Vec<_> = tests.map(|listed| self.test_key(*listed)).collect();
+        let selected = failures.iter().filter(|failure| keys.contains(&failure.test));
+        failure_memory::reminder(selected, self.settings.count.map(|_| COUNT_VAR))
     }
 
     /// Executes the runs of a test until one fails, and records the results in the memory.
@@ -375,7 +388,7 @@ impl Session<'_> {
     }
 }
 
-/// Returns what the memory stores about a `run` of the test `id`, or `None` if the run shows no bug.
+/// Returns the data to remember about a `run` of the test `id`, or `None` if the run shows no bug.
 fn memorable_run(
     id: &str,
     run: RunId,

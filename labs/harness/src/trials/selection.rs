@@ -148,7 +148,7 @@ impl<'a> Selection<'a> {
             if !trials.iter().any(|trial| self.matches(filter, &trial.name)) {
                 let hint = self.spelling_hint(filter);
                 eprintln!(
-                    "note: the filter `{filter}` does not match any test for this package{hint}"
+                    "note: the filter `{filter}` matches no test in the suites of the labs{hint}"
                 );
             }
         }

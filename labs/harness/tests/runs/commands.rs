@@ -157,7 +157,7 @@ fn misspelled_test_filter_gets_a_suggestion() {
         let output = run_harness(&[filter, "tiny/passes"], &[]);
         let (_, err) = stdout_and_stderr(&output);
         let note = format!(
-            "the filter `{filter}` does not match any test for this package (did you mean \
+            "the filter `{filter}` matches no test in the suites of the labs (did you mean \
              `{suggestion}`?)"
         );
         assert!(output.status.success() && err.contains(&note), "{err}");

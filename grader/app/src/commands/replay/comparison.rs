@@ -19,6 +19,9 @@ pub(super) struct Comparison<'a> {
     pub(super) line: &'a ReplayLine<'a>,
     /// The original failure, if the replay was selected from a report.
     pub(super) recorded: Option<&'a RecordedFailure>,
+    /// Whether the replay was selected from the remembered failures. Its exit code then has the
+    /// same meaning as for a failure from a report.
+    pub(super) is_remembered: bool,
     /// The fingerprint of the original run, from `--was`. It is empty if the flag is absent.
     pub(super) previous_mark: Mark,
     /// A warning if the debugger has changed the run.
@@ -40,7 +43,12 @@ impl Comparison<'_> {
             return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { exit_code(result) });
         }
         let Some(recorded) = recorded else {
-            return self.print_mark_comparison(screen).map(|()| exit_code(result));
+            self.print_mark_comparison(screen)?;
+            return Ok(match result.failure() {
+                _ if !self.is_remembered => exit_code(result),
+                Some(failure) if self.previous_mark.identifies(failure) => exit::PASSED,
+                _ => exit::NOT_REPRODUCED,
+            });
         };
         let env_note = describe_added_switches(self.switches);
         let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(self.source));

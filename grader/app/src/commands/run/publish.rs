@@ -42,7 +42,8 @@ impl RunCommand<'_> {
         let count = if plan.duration.is_some() { u64::MAX } else { plan.tests.count };
         let advice = go_advice
             .or_else(|| terminal::is_watched().then(|| next_step::suggest(report, count, suites)));
-        let advice = advice
+        let reminder = plan.memory.as_ref().and_then(|memory| memory.reminder(report));
+        let advice = (reminder.map(|note| note + "\n").or(advice))
             .filter(|_| is_complete && base.detail != Detail::Failures && !base.hides_tests());
         let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
         let write_result = outputs.write(report, &plan.scoring);

@@ -1,4 +1,6 @@
-//! Detects that the seed of one run was passed to `grader run` as the base seed.
+//! Finds the run or the session that a seed from the screen belongs to.
+
+use std::path::Path;
 
 use protocol::Isolation;
 use reports::{Report, replay};
@@ -7,6 +9,7 @@ use super::BaseConfig;
 use super::seeds::run_seed;
 use super::submission::Source;
 use crate::exit::{Result, Stop};
+use crate::history::HistoryStore;
 use crate::terminal;
 
 /// The seed of a run is a random 64-bit number, and is below this value once in 18 million runs.
@@ -15,15 +18,16 @@ const MIN_RUN_SEED: u64 = 1_000_000_000_000;
 
 const EXPLANATION: &str = "`grader run --seed` computes new seeds from its value";
 
-/// Checks the value of `--seed`. Prints a warning if `seed` looks like the seed of a single run.
+/// Checks the value of `grader run --seed`. Prints a warning if `seed` looks like the seed of a
+/// single run.
 ///
 /// # Errors
 /// Fails with the right command if the history has a failed run of `source` with this seed.
-pub(super) fn check(seed: u64, source: &Source, base: &BaseConfig) -> Result<()> {
+pub(super) fn check_base_seed(seed: u64, source: &Source, base: &BaseConfig) -> Result<()> {
     if seed < MIN_RUN_SEED {
         return Ok(());
     }
-    let Some(command) = find_replay_command(seed, source, base) else {
+    let Some(command) = replay_command(seed, base.reported_path(source), base) else {
         terminal::warn(&format!(
             "{EXPLANATION}, so no run gets the seed {seed}. To repeat a single run, use its replay \
              command, or `grader replay TEST --seed {seed}`"
@@ -37,18 +41,30 @@ pub(super) fn check(seed: u64, source: &Source, base: &BaseConfig) -> Result<()>
     )))
 }
 
-/// Returns the command that replays the stored run of `source` with `seed`.
-fn find_replay_command(seed: u64, source: &Source, base: &BaseConfig) -> Option<String> {
-    let store = base.history().ok()?;
-    let mut remembered = store.failure_memory(source.path()).failures().into_iter();
-    let remembered = remembered.find(|failure| failure.run.seed == seed);
+/// Returns the command that replays the failed run of `package` with `seed`, if the history has
+/// such a run. `None` stands for the reference solutions.
+pub fn replay_command(seed: u64, package: Option<&Path>, base: &BaseConfig) -> Option<String> {
+    let store = base.history().ok().filter(|_| seed >= MIN_RUN_SEED)?;
+    let remembered = package.map_or_default(|package| store.failure_memory(package).failures());
+    let remembered = remembered.into_iter().find(|failure| failure.run.seed == seed);
     remembered.map(|failure| failure.run.replay).or_else(|| {
-        let path = base.reported_path(source);
-        let entries = store.entries().into_iter();
-        entries
-            .filter(|entry| entry.path.as_deref() == path && entry.totals.failed_runs > 0)
-            .find_map(|entry| replay_command_in(&store.read_report(&entry).ok()?, seed))
+        failed_sessions(&store, package).find_map(|report| replay_command_in(&report, seed))
     })
+}
+
+/// Returns whether `seed` is the base seed of the latest failed session of `package`.
+pub fn is_base_seed_of_failure(seed: u64, package: &Path, base: &BaseConfig) -> bool {
+    let latest =
+        base.history().ok().and_then(|store| failed_sessions(&store, Some(package)).next());
+    latest.is_some_and(|report| report.seed.0 == seed)
+}
+
+/// Returns the reports of the sessions of `package` that have a failed run, newest first.
+fn failed_sessions(store: &HistoryStore, package: Option<&Path>) -> impl Iterator<Item = Report> {
+    let entries = store.entries().into_iter();
+    entries
+        .filter(move |entry| entry.path.as_deref() == package && entry.totals.failed_runs > 0)
+        .filter_map(|entry| store.read_report(&entry).ok())
 }
 
 /// Returns the command that replays the run with `seed` of a failed test in `report`.
