@@ -220,6 +220,33 @@ fn replay_prefers_a_complete_name_to_the_start_of_a_failed_test() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn replay_of_a_named_test_ignores_the_failures_of_other_packages() {
+    let lab = StudentLab::new(RUST_RAFT_FOLDER);
+    Command::new("cp")
+        .arg("-r")
+        .args(["lab", "other"].map(|name| lab.dir.path(name)))
+        .assert()
+        .success();
+    insert_code(&lab, "panic!(\"always\");");
+    let output = lab.grader(&format!("run {ELECTION_TEST} --seed 77"), TESTS_FAILED);
+    let other = lab.run(grader_path(), "other", "replay election-no", PASSED);
+    assert!(!other.contains("always"), "{other}");
+
+    let seed = text_between(&output, " --seed ", " ");
+    assert_contains_all(&lab.grader(&format!("replay {seed}"), TESTS_FAILED), &["is identical"]);
+    let from_base_seed = lab.grader("replay election-no --seed 77", TESTS_FAILED);
+    assert_contains_all(&from_base_seed, &["77 is the base seed of a failed session"]);
+}
+
+#[test]
+fn run_warns_about_a_variable_of_cargo_test() {
+    let dir = TestDir::new();
+    let result = dir.grader("run steady --quiet").env("LAB_COUNT", "5").assert().success();
+    result.stderr_eq("warning: `LAB_COUNT` is ignored, [..] Use `--count`\n");
+}
+
+#[test]
 fn seed_of_a_failed_run_is_not_accepted_as_a_base_seed() {
     let dir = TestDir::new();
     let report = dir.report("run flaky --count 8 --seed 1", FLAKY);

@@ -48,6 +48,7 @@ use why::CauseAnalysis;
 
 /// Repeats one run, reports whether it had the same result as before, and returns the exit code.
 pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
+    crate::cli::warn_of_cargo_variables();
     let short_command = short_command(&args);
     let is_source_given = args.submission.is_given();
     let Choice { args, recorded, is_remembered } =

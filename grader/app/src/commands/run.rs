@@ -17,7 +17,7 @@ use runner::shares::Shares;
 use self::publish::format_heading;
 use self::time_limit::Timing;
 use crate::build;
-use crate::cli::{CommandPaths, NoTests, RunArgs};
+use crate::cli::{self, CommandPaths, NoTests, RunArgs};
 use crate::exit::{self, Fault, NO_TESTS, Result, Stop};
 use crate::files::absolute;
 use crate::grading::Grading;
@@ -43,6 +43,7 @@ pub(crate) fn run_tests(
     mut base: BaseConfig,
 ) -> Result<u8> {
     let start = runner::stall::now();
+    cli::warn_of_cargo_variables();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base)?;
     outputs.write_placeholder();
     base.has_remote_readers = outputs.is_public();

@@ -16,13 +16,13 @@ mod doctor;
 mod explore;
 mod flag;
 mod go;
-mod go_test_flags;
 mod help;
 mod limits;
 mod linearizable;
 mod list;
 mod log;
 mod options;
+mod other_runners;
 mod outputs;
 mod packages;
 mod paths;
@@ -55,6 +55,7 @@ pub use linearizable::{LinearizableArgs, Model};
 pub use list::ListArgs;
 pub use log::LogArgs;
 pub use options::{GlobalArgs, NoTests, SandboxMode, SubmissionArgs, TestArgs, WorldArgs};
+pub use other_runners::warn_of_cargo_variables;
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
 pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs, TestProgramArgs};
 pub use paths::CommandPaths;
@@ -111,7 +112,7 @@ pub fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Cli, clap::Error>
 where
     W: Into<OsString> + Clone,
 {
-    let words = go_test_flags::translate(words.into_iter().map(Into::into)).map_err(|reason| {
+    let words = other_runners::translate(words.into_iter().map(Into::into)).map_err(|reason| {
         help::command_with_grouped_help().error(ErrorKind::ArgumentConflict, reason)
     })?;
     // Arranging the help takes ten times as long as parsing, so do it only to print a message.

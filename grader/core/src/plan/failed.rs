@@ -7,6 +7,7 @@ use protocol::{Isolation, Limits};
 use reports::TestVerdict;
 use reports::model::TestReport;
 use reports::units::{count, plural};
+use runner::failure_memory::RememberedFailure;
 
 use super::memory::{MemoryPlan, is_newer_than, parse_replay};
 use super::submission::Source;
@@ -18,7 +19,8 @@ use crate::terminal;
 
 /// Returns a plan for the tests that did not pass in the latest session of `source`, or that have
 /// failed under `cargo test` since. The plan repeats the same runs, unless the flags specify a
-/// different count or seed. If there are no such tests, returns the usual plan for all tests.
+/// different count or seed. If there are no such tests, returns a plan for the tests with
+/// remembered failures, or else for all tests.
 ///
 /// # Errors
 /// Fails if the history has no session of this submission, or if the session's report cannot be
@@ -35,10 +37,7 @@ pub(super) fn plan_rerun(
     let latest = store.entries().into_iter().find(|entry| entry.path.as_deref() == path);
     let Some(latest) = latest else {
         if !remembered.is_empty() {
-            let mut plan = TestPlan::new(args, &base.settings)?;
-            plan.selection.only_ids =
-                Some(remembered.iter().map(|failure| failure.test.id.clone()).collect());
-            return Ok(plan);
+            return plan_remembered(args, remembered, base);
         }
         let (path, store) = (source.path().display(), store.folder().display());
         return Err(Stop::usage(format!(
@@ -59,6 +58,9 @@ pub(super) fn plan_rerun(
         not_passed().map(|test| &test.id).chain(newer_failures.map(|failure| &failure.test.id));
     let rerun_ids: BTreeSet<String> = ids.cloned().collect();
     if rerun_ids.is_empty() {
+        if !remembered.is_empty() {
+            return plan_remembered(args, remembered, base);
+        }
         terminal::warn(&format!(
             "no test failed in the latest session (`{}`), so `--rerun-failed` is ignored",
             latest.id
@@ -100,6 +102,18 @@ pub(super) fn plan_rerun(
             .set_earlier_limits(&test.id, earlier_limits(test).unwrap_or_default());
     }
     plan.selection.only_ids = Some(rerun_ids);
+    Ok(plan)
+}
+
+/// Returns the usual plan, restricted to the tests of the `remembered` failures.
+fn plan_remembered(
+    args: TestArgs,
+    remembered: &[RememberedFailure],
+    base: &BaseConfig,
+) -> Result<TestPlan> {
+    let mut plan = TestPlan::new(args, &base.settings)?;
+    let ids = remembered.iter().map(|failure| failure.test.id.clone());
+    plan.selection.only_ids = Some(ids.collect());
     Ok(plan)
 }
 

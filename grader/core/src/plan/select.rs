@@ -248,10 +248,6 @@ impl Selection {
     fn check_names(&self, catalogue: &Catalogue) -> Result<()> {
         match self.names.iter().find(|name| Name::from_word(name, catalogue).is_none()) {
             None => Ok(()),
-            Some(option) if option.starts_with("--") => Err(Stop::usage(format!(
-                "`{option}` is not an option here, because `grader` needs no `--`. To see what \
-                 your code prints, use `-v`. For other options, run `grader run --help`"
-            ))),
             Some(unknown) => Err(Stop::new(
                 NO_TESTS,
                 format!(

@@ -18,13 +18,21 @@ const MIN_RUN_SEED: u64 = 1_000_000_000_000;
 
 const EXPLANATION: &str = "`grader run --seed` computes new seeds from its value";
 
+/// Maximum number of sessions whose base seeds are compared with the seed of a replay.
+const MAX_COMPARED_SESSIONS: usize = 10;
+
+/// Returns whether `seed` looks like the seed of a single run.
+pub fn is_run_seed(seed: u64) -> bool {
+    seed >= MIN_RUN_SEED
+}
+
 /// Checks the value of `grader run --seed`. Prints a warning if `seed` looks like the seed of a
 /// single run.
 ///
 /// # Errors
 /// Fails with the right command if the history has a failed run of `source` with this seed.
 pub(super) fn check_base_seed(seed: u64, source: &Source, base: &BaseConfig) -> Result<()> {
-    if seed < MIN_RUN_SEED {
+    if !is_run_seed(seed) {
         return Ok(());
     }
     let Some(command) = replay_command(seed, base.reported_path(source), base) else {
@@ -44,7 +52,7 @@ pub(super) fn check_base_seed(seed: u64, source: &Source, base: &BaseConfig) -> 
 /// Returns the command that replays the failed run of `package` with `seed`, if the history has
 /// such a run. `None` stands for the reference solutions.
 pub fn replay_command(seed: u64, package: Option<&Path>, base: &BaseConfig) -> Option<String> {
-    let store = base.history().ok().filter(|_| seed >= MIN_RUN_SEED)?;
+    let store = base.history().ok().filter(|_| is_run_seed(seed))?;
     let remembered = package.map_or_default(|package| store.failure_memory(package).failures());
     let remembered = remembered.into_iter().find(|failure| failure.run.seed == seed);
     remembered.map(|failure| failure.run.replay).or_else(|| {
@@ -52,11 +60,12 @@ pub fn replay_command(seed: u64, package: Option<&Path>, base: &BaseConfig) -> O
     })
 }
 
-/// Returns whether `seed` is the base seed of the latest failed session of `package`.
+/// Returns whether `seed` is the base seed of a recent failed session of `package`.
 pub fn is_base_seed_of_failure(seed: u64, package: &Path, base: &BaseConfig) -> bool {
-    let latest =
-        base.history().ok().and_then(|store| failed_sessions(&store, Some(package)).next());
-    latest.is_some_and(|report| report.seed.0 == seed)
+    base.history().is_ok_and(|store| {
+        let mut recent = failed_sessions(&store, Some(package)).take(MAX_COMPARED_SESSIONS);
+        recent.any(|report| report.seed.0 == seed)
+    })
 }
 
 /// Returns the reports of the sessions of `package` that have a failed run, newest first.

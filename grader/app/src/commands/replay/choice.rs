@@ -48,6 +48,10 @@ pub(super) fn choose_run(
         let test = args.report.take_if(|word| !is_report(word, base));
         args.test = test.map(|name| name.to_string_lossy().into_owned());
     }
+    if args.seed.is_none() {
+        let is_run_seed = |word: &mut String| word.parse().is_ok_and(stored_seeds::is_run_seed);
+        args.seed = args.test.take_if(is_run_seed).and_then(|word| word.parse().ok());
+    }
     if let Some(Seed(seed)) = args.seed {
         return complete_seed(args, seed, base).map(Choice::from_args);
     }
@@ -63,6 +67,8 @@ pub(super) fn choose_run(
         args.test = full_name(&args).or(args.test);
     }
     if args.report.is_none() && args.failure.is_none() {
+        let package = current_package(&args);
+        let report = report.filter(|report| is_for_package(report, package.as_deref()));
         let report = report.filter(|report| {
             report.replayable().any(|(test, _)| is_selected(&args, &test.id, &test.course_name))
         });
@@ -83,6 +89,13 @@ pub(super) fn choose_run(
     let (report, name) = latest?;
     let (args, recorded) = recorded_failure::find_failure(&args, &report, name, base)?;
     Ok(Choice { args, recorded: Some(recorded), is_remembered: false })
+}
+
+/// Returns whether `report` is about `package`, or there is no package. A lab in Go may be in a
+/// subfolder of its package.
+fn is_for_package(report: &Report, package: Option<&Path>) -> bool {
+    let tested = report.submission.path.as_deref().map(Path::new);
+    package.is_none_or(|package| tested.is_some_and(|tested| tested.starts_with(package)))
 }
 
 /// Returns whether `word` refers to a report file or a stored session, and not to a test.

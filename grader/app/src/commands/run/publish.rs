@@ -39,7 +39,9 @@ impl RunCommand<'_> {
         let go_advice = plan.source.go_package().and_then(|lab| {
             next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
         });
-        let count = if plan.duration.is_some() { u64::MAX } else { plan.tests.count };
+        let fewest_runs = report.tests().map(|test| test.planned).min().unwrap_or(0);
+        let count =
+            if plan.duration.is_some() { u64::MAX } else { fewest_runs.max(plan.tests.count) };
         let advice = go_advice
             .or_else(|| terminal::is_watched().then(|| next_step::suggest(report, count, suites)));
         let reminder = plan.memory.as_ref().and_then(|memory| memory.reminder(report));

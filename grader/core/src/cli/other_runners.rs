@@ -1,8 +1,11 @@
-//! Handles the single-dash options of `go test`, which Go users may pass to `grader` out of habit.
+//! Handles the options and variables of `go test` and `cargo test`, which users pass to `grader`
+//! out of habit.
 
 use std::ffi::OsString;
 
 use anyhow::{Result, bail};
+
+use crate::terminal;
 
 /// Options of `go test` that `grader` also has, but with two dashes.
 const SUPPORTED_FLAGS: [&str; 6] = ["count", "failfast", "race", "run", "skip", "vlevel"];
@@ -21,10 +24,31 @@ const UNSUPPORTED_FLAGS: [(&str, &str); 8] = [
 
 const JOBS_HINT: &str = "Use `--jobs N` to set how many tests run in parallel";
 
+/// Options of `cargo test` that `grader` does not have, each with a hint on what to use instead.
+const CARGO_FLAGS: [(&str, &str); 4] = [
+    ("--exact", "To select exactly one test, add `::` to its ID, as in `part4/unreliable::`"),
+    ("--no-capture", OUTPUT_HINT),
+    ("--nocapture", OUTPUT_HINT),
+    ("--show-output", OUTPUT_HINT),
+];
+
+const OUTPUT_HINT: &str = "Use `-v` to see what your code prints";
+
+/// Prints a warning for each variable that chooses the runs of `cargo test`, but not of `grader`.
+pub fn warn_of_cargo_variables() {
+    for (variable, option) in [("LAB_COUNT", "--count"), ("LAB_SEED", "--seed")] {
+        if std::env::var_os(variable).is_some() {
+            terminal::warn(&format!(
+                "`{variable}` is ignored, because it applies only to `cargo test`. Use `{option}`"
+            ));
+        }
+    }
+}
+
 /// Converts the options of `go test` in a command line, such as `-count`, to their `grader` form.
 ///
 /// # Errors
-/// Fails with a hint if a word is one of the `UNSUPPORTED_FLAGS`.
+/// Fails with a hint if a word is one of the `UNSUPPORTED_FLAGS` or `CARGO_FLAGS`.
 pub(super) fn translate(words: impl IntoIterator<Item = OsString>) -> Result<Vec<OsString>> {
     let mut words: Vec<OsString> = words.into_iter().collect();
     // Go's logging library has its own option `-v LEVEL`. Its users write `-test.v` for the `-v` of
@@ -40,6 +64,9 @@ pub(super) fn translate(words: impl IntoIterator<Item = OsString>) -> Result<Vec
 }
 
 fn translate_word(word: OsString) -> Result<OsString> {
+    if let Some((flag, hint)) = CARGO_FLAGS.iter().find(|(flag, _)| word == *flag) {
+        bail!("`{flag}` is an option of `cargo test`, not of `grader`. {hint}");
+    }
     let Some(option) = word.to_str().and_then(|word| word.strip_prefix('-')) else {
         return Ok(word);
     };
@@ -74,5 +101,6 @@ mod tests {
         let message = "`-timeout` is an option of `go test`, not of `grader`. Use --session-time \
                        to limit the total time, or --time-limit to limit each run";
         assert_eq!(translated("-timeout=30s").expect_err("another").to_string(), message);
+        assert!(translated("-- --nocapture").expect_err("cargo's").to_string().contains("`-v`"));
     }
 }
