@@ -5,7 +5,7 @@ use std::path::Path;
 use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
-use testkit::exit::{FLAKY, PASSED, TESTS_FAILED, USAGE};
+use testkit::exit::{FLAKY, NOT_REPRODUCED, PASSED, TESTS_FAILED, USAGE};
 
 use crate::debugger::with_real_toolkit;
 use crate::student::{
@@ -65,6 +65,10 @@ fn rare_failure_is_remembered_by_both_commands_until_it_is_fixed() {
     assert_contains_all(&lab.grader("run --rerun-failed", FLAKY), &[ANNOUNCEMENT]);
 
     insert_code(&lab, "");
+    let replayed = lab.grader("replay", NOT_REPRODUCED);
+    let advised_runs: u64 =
+        replayed.rsplit(' ').next().and_then(|runs| runs.parse().ok()).expect("a count");
+    assert!(advised_runs >= 77, "{replayed}");
     let counted = lab.grader(&format!("run {ELECTION_TEST} --count 1"), PASSED);
     assert_contains_all(&counted, &["must still pass", "again without `--count`"]);
     for (prefix, options) in [
@@ -235,6 +239,8 @@ fn replay_of_a_named_test_ignores_the_failures_of_other_packages() {
 
     let seed = text_between(&output, " --seed ", " ");
     assert_contains_all(&lab.grader(&format!("replay {seed}"), TESTS_FAILED), &["is identical"]);
+    let other_test = lab.grader(&format!("replay election-with --seed {seed}"), TESTS_FAILED);
+    assert_contains_all(&other_test, &["is the seed of a failed run of `part1/election-no-"]);
     let from_base_seed = lab.grader("replay election-no --seed 77", TESTS_FAILED);
     assert_contains_all(&from_base_seed, &["77 is the base seed of a failed session"]);
 }

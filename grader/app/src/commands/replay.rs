@@ -133,6 +133,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
         line: &line,
         recorded: recorded.as_ref(),
         is_remembered,
+        missing_passes: choice::missing_passes(&planned.id, source.path(), &base),
         previous_mark: args.was.unwrap_or_default(),
         debugger_warning: changed_by_debugger,
         is_explained,

@@ -138,15 +138,18 @@ fn complete_seed(args: ReplayArgs, seed: u64, base: &BaseConfig) -> Result<Repla
     let is_typed = args.was.is_none() && args.scenario.is_none();
     if let Some(package) = current_package(&args).filter(|_| is_typed) {
         let command = stored_seeds::replay_command(seed, Some(&package), base);
-        // The start of the stored test's ID may be the complete ID of another test.
-        let is_meant = |stored: &ReplayArgs| match (&args.test, &stored.test) {
-            (Some(name), Some(id)) => {
-                refers_to(name, id, "") && !id.starts_with(&format!("{name}-"))
+        if let Some(stored) = command.as_deref().and_then(parse_replay) {
+            let id = stored.test.as_deref().unwrap_or_default();
+            // The start of the stored test's ID may be the complete ID of another test.
+            let is_meant =
+                |name: &String| refers_to(name, id, "") && !id.starts_with(&format!("{name}-"));
+            if args.test.as_ref().is_none_or(is_meant) {
+                return Ok(with_stored_run(args, stored));
             }
-            _ => true,
-        };
-        if let Some(stored) = command.as_deref().and_then(parse_replay).filter(is_meant) {
-            return Ok(with_stored_run(args, stored));
+            terminal::warn(&format!(
+                "{seed} is the seed of a failed run of `{id}`. To repeat that run, use `grader \
+                 replay --seed {seed}`"
+            ));
         }
         if stored_seeds::is_base_seed_of_failure(seed, &package, base) {
             terminal::warn(&format!(
@@ -156,9 +159,10 @@ fn complete_seed(args: ReplayArgs, seed: u64, base: &BaseConfig) -> Result<Repla
         }
     }
     if args.test.is_none() && args.scenario.is_none() {
-        return Err(Stop::usage(
-            "`--seed` needs the test to replay, as in `grader replay part3/figure8 --seed 7`",
-        ));
+        return Err(Stop::usage(format!(
+            "the history has no failed run with the seed {seed}, so the test is unknown. Add \
+             the test, as in `grader replay part3/figure8 --seed {seed}`"
+        )));
     }
     Ok(args)
 }
@@ -174,6 +178,13 @@ fn with_stored_run(args: ReplayArgs, stored: ReplayArgs) -> ReplayArgs {
 fn current_package(args: &ReplayArgs) -> Option<PathBuf> {
     let folder = current_folder().ok().filter(|_| !args.submission.is_given())?;
     enclosing_submission(&folder).map(Path::to_owned)
+}
+
+/// Returns how many runs of the test `id` must still pass in `package`, or 0.
+pub(super) fn missing_passes(id: &str, package: &Path, base: &BaseConfig) -> u64 {
+    let failures = base.history().map_or_default(|store| store.failure_memory(package).failures());
+    let of_test = failures.iter().filter(|failure| failure.test.id == id);
+    of_test.map(RememberedFailure::missing_passes).max().unwrap_or(0)
 }
 
 fn remembered_failures(args: &ReplayArgs, base: &BaseConfig) -> Vec<RememberedFailure> {

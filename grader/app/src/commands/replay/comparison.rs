@@ -22,6 +22,8 @@ pub(super) struct Comparison<'a> {
     /// Whether the replay was selected from the remembered failures. Its exit code then has the
     /// same meaning as for a failure from a report.
     pub(super) is_remembered: bool,
+    /// Number of runs that the test must still pass before its remembered failure is forgotten.
+    pub(super) missing_passes: u64,
     /// The fingerprint of the original run, from `--was`. It is empty if the flag is absent.
     pub(super) previous_mark: Mark,
     /// A warning if the debugger has changed the run.
@@ -72,13 +74,18 @@ impl Comparison<'_> {
         if self.is_explained && self.previous_mark.is_same_run(self.line.mark) != Some(false) {
             return Ok(());
         }
-        screen.print(&format_comparison(self.previous_mark, self.line, screen))
+        screen.print(&format_comparison(self.previous_mark, self.line, self.missing_passes, screen))
     }
 }
 
 /// Describes how the replayed run differs from the earlier run that `previous_mark` identifies. If
-/// one passing run does not prove a fix, adds a command that tries more seeds.
-fn format_comparison(previous_mark: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
+/// one passing run does not prove a fix, adds a command that tries at least `min_runs` more seeds.
+fn format_comparison(
+    previous_mark: Mark,
+    line: &ReplayLine<'_>,
+    min_runs: u64,
+    screen: Screen,
+) -> String {
     let Some(comparison) = previous_mark.compare(line.mark, line.clock) else {
         return String::new();
     };
@@ -88,7 +95,8 @@ fn format_comparison(previous_mark: Mark, line: &ReplayLine<'_>, screen: Screen)
         }
         _ => None,
     };
-    let search = comparison.runs.map(|runs| format!("  {}\n", line.search_command(runs, lab)));
+    let search =
+        comparison.runs.map(|runs| format!("  {}\n", line.search_command(runs.max(min_runs), lab)));
     screen.wrapped(&comparison.text) + &search.unwrap_or_default()
 }
 
