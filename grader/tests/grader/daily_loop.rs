@@ -5,7 +5,7 @@ use std::path::Path;
 use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
-use testkit::exit::{FLAKY, NOT_REPRODUCED, PASSED, TESTS_FAILED, USAGE};
+use testkit::exit::{FLAKY, PASSED, TESTS_FAILED, USAGE};
 
 use crate::debugger::with_real_toolkit;
 use crate::student::{
@@ -16,6 +16,9 @@ use crate::{TestDir, grader_path, read, read_json};
 
 /// The exit code of `cargo test` after a failure.
 const CARGO_FAILED: i32 = 101;
+
+/// The exit code of a replay whose failure did not occur again.
+const NOT_REPRODUCED: i32 = 121;
 
 const ANNOUNCEMENT: &str = "part1/election-no-failure failed before, and must pass";
 
