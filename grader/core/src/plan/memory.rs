@@ -27,7 +27,7 @@ pub struct MemoryPlan {
     has_seed: bool,
 }
 
-/// What a command does with the remembered failures. Every command records new failures.
+/// Specifies how a command uses the remembered failures. Every command records new failures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Usage {
     AddsRuns,

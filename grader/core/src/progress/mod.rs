@@ -41,7 +41,7 @@ use crate::terminal::{self, Progress, ProgressMode};
 pub struct ProgressReporter {
     mode: ProgressMode,
     view: Option<ProgressView>,
-    /// What happens to the output of runs that pass.
+    /// Whether the output of passing runs is shown, mentioned in a note, or ignored.
     pub passed_output: PassedOutput,
 }
 
