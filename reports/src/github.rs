@@ -26,12 +26,17 @@ pub fn summary(report: &Report) -> String {
 }
 
 /// Returns the annotation lines to print, such as an error for a failed test and a warning for a
-/// flaky test. Source paths are prefixed with `root`, which is the package's folder inside the
-/// repository.
+/// flaky test. A test that only repeats the failures of earlier tests gets no annotation. Source
+/// paths are prefixed with `root`, which is the package's folder inside the repository.
 pub fn annotations(report: &Report, root: &Path) -> String {
+    let causes = report.causes();
+    let is_repetition = |test: &TestReport| {
+        causes.iter().all(|cause| cause.test.id != test.id)
+            && causes.iter().any(|cause| cause.other_test_ids.contains(&&*test.id))
+    };
     let tests_with = |verdicts: &'static [TestVerdict]| -> Vec<(&SuiteReport, &TestReport)> {
         let tests = report.tests_in_failure_order().into_iter();
-        tests.filter(|(_, test)| verdicts.contains(&test.verdict)).collect()
+        tests.filter(|(_, test)| verdicts.contains(&test.verdict) && !is_repetition(test)).collect()
     };
     let failed = tests_with(&[TestVerdict::Fail]);
     let uncertain = tests_with(&[TestVerdict::Flaky, TestVerdict::Undetermined]).into_iter();

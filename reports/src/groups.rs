@@ -36,6 +36,9 @@ pub(crate) const SEED_CAP: usize = 10;
 /// Maximum number of output lines that are stored for a failed run. The last lines are retained.
 pub const OUTPUT_LINES: usize = 10;
 
+/// Maximum number of warnings that are stored for a failed run.
+const MAX_RUN_WARNINGS: usize = 5;
+
 /// Maximum number of characters in each stored output line of a failed run.
 const MAX_OUTPUT_LINE_CHARS: usize = 200;
 
@@ -75,9 +78,10 @@ impl Key {
     ///
     /// A failed check is keyed without its location, because each test in Go checks on a different
     /// line. A crash with a known location is keyed by that location, because one line can crash in
-    /// many ways. Failures with a hint are grouped by that hint.
+    /// many ways. Symptoms with a hint are grouped by that hint.
     pub fn across_tests(failure: &Failure) -> Self {
-        if let Some(hint) = failure.hint.as_ref().or(failure.detail_hint.as_ref()) {
+        let hint = failure.hint.as_ref().or(failure.detail_hint.as_ref());
+        if let Some(hint) = hint.filter(|_| failure.kind.is_symptom()) {
             let check = Some(FailureKey::from_text(&hint.to_string()));
             return Self { kind: FailureKind::Liveness, check, ..Self::of_kind(failure) };
         }
@@ -189,8 +193,8 @@ impl Groups {
     /// Returns the groups in report order. Also returns a table that maps each group's index in
     /// `by_arrival` to its position in the report.
     ///
-    /// Safety violations come first, and then the most frequent groups. Among equally frequent
-    /// groups, the groups with detail lines come first.
+    /// The groups are ordered by their [`Rank`](crate::causes::Rank), and then by their frequency.
+    /// Among equally frequent groups, the groups with detail lines come first.
     ///
     /// Most passing runs may have a certain violation, too.
     /// `is_common` takes the name of a property, and returns whether its violation is that common.
@@ -216,9 +220,8 @@ impl Groups {
         order.sort_by_key(|&index| {
             let group = &self.by_arrival[index];
             let lacks_details = group.representative.details.is_empty();
-            let is_violation = group.representative.is_violation();
-            let importance = (is_violation, !group.keeps_points, group.runs);
-            (Reverse(importance), lacks_details, group.iteration, &group.key)
+            let importance = (group.representative.rank(), group.keeps_points, Reverse(group.runs));
+            (importance, lacks_details, group.iteration, &group.key)
         });
         let position = |index: usize| order.iter().position(|listed| *listed == index);
         let positions = self.by_arrival.iter().enumerate().map(|(index, group)| {
@@ -281,7 +284,12 @@ impl Group {
 fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
     let hash = outcome.record.as_ref().map(|record| record.trace_hash.clone());
     let focus = outcome.record.as_ref().and_then(|record| record.log_focus.as_ref());
+    let warnings = outcome.record.iter().flat_map(|record| &record.warnings);
+    // A warning without a kind is general advice, such as one about too many heartbeats.
+    let warnings =
+        warnings.filter(|warning| warning.kind.is_some() && !warning.is_about_scenario());
     FailureGroup {
+        warnings: warnings.take(MAX_RUN_WARNINGS).map(|warning| cut(&warning.message)).collect(),
         output: output_tail(&outcome.output),
         log_filter: focus.map(crate::replay::log_filter),
         log: outcome.log.as_deref().map(Path::to_string_lossy).map(Into::into),
@@ -291,12 +299,6 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
 }
 
 impl FailureGroup {
-    /// Returns whether this failure is a safety violation. Reports list violations first, because a
-    /// violation proves a specific mistake, and a timeout is often only a consequence.
-    pub(crate) fn is_violation(&self) -> bool {
-        self.kind == FailureKind::Safety
-    }
-
     /// Creates a group for a single failure. `replay` is the command line that repeats the failure.
     /// The fields that come from a run, such as the seeds and the output, are left empty.
     pub(crate) fn from_failure(failure: Failure, replay: String) -> Self {
@@ -309,6 +311,7 @@ impl FailureGroup {
             location,
             step,
             details,
+            warnings: Vec::new(),
             hint,
             detail_hint,
             key,

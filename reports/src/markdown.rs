@@ -191,6 +191,7 @@ fn render_failure(
     let _ = write!(text, "\n{number}. **{}**{frequency}\n\n", escape_markdown(&failure.title()));
     let explanation = failure.explanation();
     let mut lines = vec![explanation.facts];
+    lines.extend(failure.warnings.iter().map(|warning| format!("warning {warning}")));
     lines.extend(explanation.hint.map(|hint| format!("look at {hint}")));
     lines.extend(failure.step.iter().map(|step| format!("step  {step}")));
     lines.extend(failure.location.iter().map(|location| format!("at    {location}")));
@@ -202,11 +203,9 @@ fn render_failure(
     lines.extend(plain_text::output_lines(failure));
     text += &code_block(&lines, "text");
     if let Some(replay) = plain_text::replay_command(suite, failure) {
-        let note = crate::replay::options_note(&replay);
         let log_command = crate::views::narrowed_log_command(failure, &replay);
         let commands: Vec<String> = [replay].into_iter().chain(log_command).collect();
         text += &code_block(&commands, "console");
-        text.extend(note.map(|note| format!("\n{note}\n")));
     }
     text
 }

@@ -116,27 +116,8 @@ impl Report {
     }
 
     /// Returns the tests of all suites, in suite order.
-    pub fn tests(&self) -> impl Iterator<Item = &TestReport> {
+    pub fn tests(&self) -> impl Iterator<Item = &TestReport> + Clone {
         self.suites.iter().flat_map(|suite| &suite.tests)
-    }
-
-    /// Returns all tests with their suites, in the order in which a report describes failures. The
-    /// tests with a safety violation come first.
-    pub(crate) fn tests_in_failure_order(&self) -> Vec<(&SuiteReport, &TestReport)> {
-        let tests =
-            self.suites.iter().flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
-        let mut tests: Vec<_> = tests.collect();
-        tests.sort_by_key(|(_, test)| !test.failures.iter().any(FailureGroup::is_violation));
-        tests
-    }
-
-    /// Returns the failures that `grader replay --failure` can select by number, each with its
-    /// test. The tests with a safety violation come first. Source checks and labs that do not build
-    /// are skipped, because they have no run to replay.
-    pub fn replayable(&self) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
-        let tests = self.tests_in_failure_order().into_iter();
-        let tests = tests.filter(|(suite, test)| suite.has_runs() && !test.is_unbuilt());
-        tests.flat_map(|(_, test)| test.failures.iter().map(move |failure| (test, failure)))
     }
 
     /// Updates the log and timeline paths in the report after the files have been moved to

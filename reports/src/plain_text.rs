@@ -131,6 +131,7 @@ fn append_failure(
     let runs = plural(failure.runs, "run");
     let explanation = failure.explanation();
     lines.push(format!("{} in {runs}: {}", failure.title(), explanation.facts));
+    lines.extend(failure.warnings.iter().map(|warning| format!("  warning {warning}")));
     lines.extend(explanation.hint.map(|hint| format!("  look at {hint}")));
     for (label, text) in [("step", &failure.step), ("at", &failure.location)] {
         lines.extend(text.iter().map(|text| format!("  {label:8}{text}")));
@@ -138,8 +139,6 @@ fn append_failure(
     // Put the replay command before the details, because long details may be truncated.
     let line = self::replay_command(suite, failure);
     lines.extend(line.iter().map(|line| format!("  replay  {line}")));
-    let note = line.as_deref().and_then(replay::options_note);
-    lines.extend(note.map(|note| format!("          {note}")));
     let shrink = line.as_deref().and_then(replay::shrink_command);
     lines.extend(shrink.map(|line| format!("  shrink  {line}")));
     let log_command = line.and_then(|line| crate::views::narrowed_log_command(failure, &line));

@@ -25,9 +25,6 @@ pub const COMMAND: &str = "grader";
 /// replay command.
 pub const WAS: &str = "--was";
 
-/// Explains the options of a replay command to a reader who sees the command for the first time.
-const OPTIONS_NOTE: &str = "(--was identifies this failure; the other options select the run)";
-
 /// Relative path of the course's settings file in the starter code. The path is the same in every
 /// student's folder.
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
@@ -97,6 +94,18 @@ pub fn within(line: &str, folder: &std::path::Path) -> String {
     self::line(words)
 }
 
+/// Returns a short command that replays the same run as `line`, if that run is the failure with this
+/// `number` in the latest session. Returns `None` if `line` has an option that a replay does not
+/// take from a stored report, because the option can run code.
+pub(crate) fn from_history(line: &str, number: Option<usize>) -> Option<String> {
+    let words = words(line)?;
+    if words.iter().any(|word| word == "--harness" || word == "--config") {
+        return None;
+    }
+    let selection = number.map_or_default(|number| format!(" --failure {number}"));
+    Some(self::line(words.get(..2)?) + &selection)
+}
+
 /// Returns the options that narrow the log of a replay to `focus`. The times are rounded outwards
 /// to milliseconds.
 pub(crate) fn log_filter(focus: &LogFocus) -> String {
@@ -111,11 +120,6 @@ pub(crate) fn log_filter(focus: &LogFocus) -> String {
         words.extend(["--to".to_owned(), seconds(focus.to_ns.div_ceil(MILLISECOND_NS))]);
     }
     line(words)
-}
-
-/// Returns the note to print below the command `line`, or `None` if `line` has no `--was` option.
-pub(crate) fn options_note(line: &str) -> Option<&'static str> {
-    line.split(' ').any(|word| word == WAS).then_some(OPTIONS_NOTE)
 }
 
 /// Records in the command's `--was` value that `failed` of `runs` runs had this failure. Does

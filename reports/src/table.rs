@@ -77,7 +77,7 @@ impl Table {
         self.rows.push(Row::Span(cell.into()));
     }
 
-    /// Removes the columns in which every cell is `EMPTY_CELL`.
+    /// Removes the columns in which every cell is empty or `EMPTY_CELL`.
     pub(crate) fn without_empty_columns(mut self) -> Self {
         let rows = self.rows.iter_mut().filter_map(|row| match row {
             Row::Cells(cells) => Some(cells),
@@ -85,7 +85,7 @@ impl Table {
         });
         let mut rows: Vec<&mut Vec<Cell>> = rows.collect();
         for column in (0..self.columns.len()).rev() {
-            if rows.iter().all(|cells| cells[column].text == EMPTY_CELL) {
+            if rows.iter().all(|cells| matches!(&*cells[column].text, "" | EMPTY_CELL)) {
                 self.columns.remove(column);
                 for cells in &mut rows {
                     cells.remove(column);

@@ -9,9 +9,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::{Timestamp, Unit};
-use protocol::{
-    Clock, FailureKind, Figures, Policy, SuiteInfo, SuiteKind, TestInfo, cut, harmless,
-};
+use protocol::{Clock, FailureKind, Policy, SuiteInfo, SuiteKind, TestInfo, cut, harmless};
 use serde::{Deserialize, Serialize};
 
 use crate::distinct::{DISTINCT_CAP, Distinct};
@@ -141,36 +139,6 @@ impl Aggregate {
     /// Returns whether the test with the full ID `test` is selected.
     pub fn has(&self, test: &str) -> bool {
         self.tests.contains_key(test) || self.checks.contains_key(test)
-    }
-
-    /// Returns the current number of runs and of failed runs for the test with the full ID `test`,
-    /// for progress displays. Returns `None` for an unselected test or a source check.
-    pub fn progress(&self, test: &str) -> Option<(u64, u64)> {
-        self.tests.get(test).map(|tally| (tally.counts.runs, tally.counts.failed))
-    }
-
-    /// Returns the verdict of the test with the full ID `test`, based on the runs recorded so far.
-    /// Returns `None` for an unselected test or a source check.
-    pub fn verdict(&self, test: &str) -> Option<TestVerdict> {
-        self.tests.get(test).map(TestTally::verdict)
-    }
-
-    /// Returns the five statistics that a course prints for the test with the full ID `test`. These
-    /// are the number of servers, and the median time, RPCs, bytes and commits per run. Returns
-    /// `None` until a run has written a result record.
-    pub fn figures(&self, test: &str) -> Option<Figures> {
-        let TestTally { sample, servers, .. } = self.tests.get(test)?;
-        let count = |column| sample.counts(column).map_or(0, |spread| spread.median);
-        Some(Figures {
-            virtual_s: sample
-                .seconds(Column::Simulated)
-                .or(sample.seconds(Column::Virtual))?
-                .median,
-            servers: *servers,
-            rpcs: count(Column::Rpcs),
-            bytes: count(Column::Bytes),
-            commits: sample.counts(Column::Commits).map(|spread| spread.median),
-        })
     }
 
     /// Builds the report from the runs recorded so far. `wall` is the elapsed wall-clock time of

@@ -4,7 +4,7 @@
 
 pub mod audit;
 mod brevity;
-mod causes;
+mod cause_list;
 pub mod exploration;
 mod findings;
 pub(crate) mod iterations;
@@ -63,7 +63,7 @@ pub fn render(report: &Report, options: Options) -> String {
     }
     unwritten::print_unimplemented(&mut page, report);
     findings::print_failures(&mut page, report);
-    warnings::print_warnings(&mut page, report);
+    warnings::print_warnings(&mut page, report, &[]);
     page.blank_line();
     for remark in report.remarks().map(|remark| remark.labelled()) {
         page.wrapped(0, &remark);
@@ -105,19 +105,12 @@ pub(crate) struct Page {
     width: usize,
     painter: Painter,
     text: String,
-    /// Whether the page already explains the options of a replay command.
-    has_replay_note: bool,
 }
 
 impl Page {
     pub(crate) fn new(options: Options) -> Self {
         let Options { width, color } = options;
-        Self {
-            width: width.max(20),
-            painter: Painter { color },
-            text: String::new(),
-            has_replay_note: false,
-        }
+        Self { width: width.max(20), painter: Painter { color }, text: String::new() }
     }
 
     /// Returns the `Painter` that applies text styles for this page.

@@ -95,7 +95,6 @@ fn recording_a_failed_run_returns_whether_the_failure_is_new() {
         aggregate.record(&failed_run(0, 4, failure_with_message("other"))),
         noted(false, true, true)
     );
-    assert_eq!(aggregate.progress("part2/consensus-no-failure"), Some((5, 4)));
 }
 
 #[test]

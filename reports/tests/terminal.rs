@@ -8,7 +8,8 @@ use crate::fixtures::{
 use insta::assert_snapshot;
 use protocol::{Clock, Failure, FailureKind};
 use reports::Report;
-use reports::terminal::{Options, render, summary};
+use reports::terminal::summary::{self, Layout};
+use reports::terminal::{Options, render};
 use unicode_width::UnicodeWidthStr;
 
 fn render_plain(report: &Report, width: usize) -> String {
@@ -63,7 +64,7 @@ fn report_shows_which_sandbox_protections_were_active() {
 }
 
 fn render_summary(report: &Report) -> String {
-    summary::render(report, Options { width: 80, color: false }, usize::MAX)
+    summary::render(report, Options { width: 80, color: false }, &Layout::default())
 }
 
 #[test]
@@ -77,13 +78,6 @@ fn summary_of_flaky_tests_matches_the_snapshot() {
 }
 
 #[test]
-fn summary_limits_the_number_of_failures_shown_in_detail() {
-    let options = Options { width: 80, color: false };
-    assert_snapshot!(summary::render(&flaky_report(), options, 1));
-    assert_snapshot!(summary::quiet(&flaky_report(), options, 0));
-}
-
-#[test]
 fn summary_of_a_slow_suite_matches_the_snapshot() {
     assert_snapshot!(render_summary(&unsafe_and_slow_report()));
 }
@@ -91,7 +85,8 @@ fn summary_of_a_slow_suite_matches_the_snapshot() {
 #[test]
 fn quiet_output_shows_only_failures_and_one_summary_line() {
     let options = Options { width: 80, color: false };
-    let quiet = |report: &Report| summary::quiet(report, options, usize::MAX);
+    let layout = Layout { is_quiet: true, ..Layout::default() };
+    let quiet = |report: &Report| summary::render(report, options, &layout);
     assert_eq!(quiet(&passing_report()).lines().count(), 1);
     assert_snapshot!(quiet(&flaky_report()));
 }

@@ -170,7 +170,7 @@ impl Screen {
         // Leave one more row for the shell prompt.
         layout.rows = self.rows().map(|rows| rows.saturating_sub(other_rows + 1));
         layout.is_quiet = detail == Detail::Failures;
-        summary::fitted(report, self.options(), &layout)
+        summary::render(report, self.options(), &layout)
     }
 
     /// Returns the height of the terminal in rows, or `None` if the stream is not a terminal.

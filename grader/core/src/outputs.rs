@@ -211,7 +211,11 @@ impl Outputs {
             let report = &*self.visible(report, scoring);
             let root = path_in_repository(report.submission.path.as_deref());
             let lines = annotations(&go_places::resolve_locations(report), &root);
-            overall_result = overall_result.and(self.screen().command(&lines));
+            if !lines.is_empty() {
+                // The job's log also has the report, so GitHub should fold these lines away.
+                let folded = format!("::group::annotations\n{lines}::endgroup::\n");
+                overall_result = overall_result.and(self.screen().command(&folded));
+            }
             append_step_summary(&reports::github::summary(report));
         }
         overall_result

@@ -33,21 +33,16 @@ fn interrupt_and_wait(mut grader: Child) {
 }
 
 #[test]
-fn progress_output_without_a_terminal_is_plain_text_unless_disabled() {
+fn log_of_a_session_describes_a_failure_once_in_every_progress_mode() {
     let dir = TestDir::new();
-    let progress_output = |words: &str| {
-        let run = dir.grader(&format!("run --suite steady,broken --seed 1 {words}")).assert();
-        String::from_utf8_lossy(&run.get_output().stderr).into_owned()
-    };
-    // Without a terminal, every progress mode except `none` prints plain lines.
-    for mode in ["auto", "bar", "plain"] {
-        let stderr = progress_output(&format!("--progress {mode}"));
-        assert!(stderr.contains("FAIL broken/fails, run 1"), "{mode}: {stderr}");
-        assert!(stderr.contains("pass  steady/first 1 of 1"), "{mode}: {stderr}");
+    for mode in ["auto", "bar", "plain", "none"] {
+        let words = format!("run --suite steady,broken --count 3 --seed 1 --progress {mode}");
+        let output = dir.grader(&words).assert().get_output().clone();
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{mode}");
+        assert_eq!(stdout.matches("broken/fails: fail in all 3 runs").count(), 1, "{stdout}");
+        assert!(stdout.contains("pass  steady/first "), "{stdout}");
     }
-    assert_eq!(progress_output("--progress none"), "");
-    dir.write("grader.toml", "progress = 'none'\n");
-    assert_eq!(progress_output(""), "");
 }
 
 /// Sends `SIGUSR1` to a session as soon as the process of its first run exists. Returns the first

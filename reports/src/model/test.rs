@@ -8,7 +8,7 @@ use super::Seed;
 use crate::interval::Rate;
 use crate::score::Score;
 use crate::second_opinion::SecondOpinion;
-use crate::units::is_zero;
+use crate::units::{is_zero, plural};
 use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
 /// The results of all runs of one test.
@@ -131,8 +131,9 @@ pub struct TestReport {
     /// Seed of the first run that produced a warning.
     #[serde(default)]
     pub warned_seed: Option<Seed>,
-    /// The distinct failures of the test. Safety violations come first, and then the most frequent
-    /// failures.
+    /// The distinct failures of the test. Panics come first, then safety violations, and then other
+    /// failures that state their cause, such as deadlocks. Within each of these classes, the most
+    /// frequent failure comes first.
     #[cfg_attr(test, schemars(length(max = crate::groups::GROUP_CAP)))]
     pub failures: Vec<FailureGroup>,
     /// Number of failed runs that are not listed in `failures`, because there were too many
@@ -239,6 +240,22 @@ impl TestReport {
             () if self.is_not_run() => NOT_RUN,
             () => self.verdict.words(),
         }
+    }
+
+    /// Returns the caveats on the verdict: the result of reruns on the real clock, and the number
+    /// of runs that have no verdict.
+    pub(crate) fn caveats(&self) -> Vec<String> {
+        let uncounted = (self.errors > 0).then(|| {
+            let reason = if self.needs_real_clock() {
+                "could not be checked without the real clock"
+            } else if self.lacks_verdicts() {
+                "ended without a verdict"
+            } else {
+                "ended with an internal error of the grader"
+            };
+            format!("{} {reason} (neither passed nor failed)", plural(self.errors, "run"))
+        });
+        self.describe_second_opinion().into_iter().chain(uncounted).collect()
     }
 
     /// Returns a note on how many of the test's runs fell back to the real clock, or `None` if no
@@ -376,6 +393,10 @@ pub struct FailureGroup {
     /// Additional lines of text that explain the failure.
     #[cfg_attr(test, schemars(length(max = 200)))]
     pub details: Vec<String>,
+    /// The warnings of the first run with this failure that may name the failure's cause, such as a
+    /// departure from Figure 2 of the Raft paper. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// The code that probably causes the failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "crate::schema::StoredHint"))]
@@ -433,6 +454,11 @@ impl FailureGroup {
     /// Returns the kind of failure as text, for example `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
+    }
+
+    /// Returns the kind and the message of the failure, without the hint.
+    pub(crate) fn headline(&self) -> String {
+        Failure { hint: None, ..self.as_failure() }.headline()
     }
 
     /// Returns the replay options that print the most useful log of this failure.

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use protocol::FailureKind;
 
 use super::Page;
-use super::brevity::Brevity;
+use super::brevity::FailureLimits;
 use super::tables::verdict_style;
-use super::text::{TextStyle, plain, wrap};
+use super::text::{TextStyle, plain, wrap, wrap_at_most};
 use super::unwritten::hit_unimplemented_code;
 use crate::groups::OUTPUT_LINES;
 use crate::model::{FailureGroup, Report, TestReport};
@@ -30,7 +30,7 @@ pub(super) const LABEL_WIDTH: usize = 8;
 
 /// Prints the failures of each test with their details.
 pub(super) fn print_failures(page: &mut Page, report: &Report) {
-    print_unbuilt_labs(page, report, Brevity::unlimited(0));
+    print_unbuilt_labs(page, report, FailureLimits::FULL.detail_lines);
     let has_failures = |test: &&TestReport| {
         // A test can fail without a recorded failure, if only its rerun on the real clock
         // (`second_opinion`) has failed.
@@ -53,12 +53,12 @@ pub(super) fn print_failures(page: &mut Page, report: &Report) {
     }
 }
 
-/// Prints each lab that does not build, with the first compiler errors.
-pub(super) fn print_unbuilt_labs(page: &mut Page, report: &Report, brevity: Brevity) {
+/// Prints each lab that does not build, with about `max_lines` lines of compiler errors.
+pub(super) fn print_unbuilt_labs(page: &mut Page, report: &Report, max_lines: usize) {
     for lab in report.unbuilt() {
         page.blank_line();
         page.styled(TextStyle::Bad, &lab.failure.message);
-        print_details(page, 2, lab.failure, brevity.detail_lines);
+        print_details(page, 2, lab.failure, max_lines);
         page.wrapped(2, &lab.consequence());
     }
 }
@@ -93,22 +93,6 @@ pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
     format!("{name}: {verdict}{}", points.unwrap_or_default())
 }
 
-/// Returns the caveats on a test's verdict: the result of reruns on the real clock, and the number
-/// of runs that have no verdict.
-pub(super) fn caveats(test: &TestReport) -> Vec<String> {
-    let uncounted = (test.errors > 0).then(|| {
-        let reason = if test.needs_real_clock() {
-            "could not be checked without the real clock"
-        } else if test.lacks_verdicts() {
-            "ended without a verdict"
-        } else {
-            "ended with an internal error of the grader"
-        };
-        format!("{} {reason} (neither passed nor failed)", plural(test.errors, "run"))
-    });
-    test.describe_second_opinion().into_iter().chain(uncounted).collect()
-}
-
 /// Prints a test's verdict, failure rate and description.
 fn print_heading(page: &mut Page, test: &TestReport) {
     page.line(&format_verdict(page, test));
@@ -121,7 +105,7 @@ fn print_heading(page: &mut Page, test: &TestReport) {
         };
         page.wrapped(2, &format!("failed in {frequency}"));
     }
-    for caveat in caveats(test) {
+    for caveat in test.caveats() {
         page.wrapped(2, &caveat);
     }
     match test.course_name.as_str() {
@@ -142,7 +126,7 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
     page.line(&format!("{number}{title}{frequency}"));
     page.wrapped(indent, &failure.message);
-    print_context(page, indent, failure, Brevity::unlimited(1));
+    print_context(page, indent, failure, FailureLimits::FULL);
     page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
     page.labelled_verbatim(indent, "files", TextStyle::Plain, failure.folder.as_deref());
     page.replay_command(indent, Some(&failure.replay));
@@ -152,34 +136,43 @@ fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &
     page.labelled_verbatim(indent, "events", TextStyle::Command, log_command.as_deref());
 }
 
-/// Prints the failure's source location, and the code to look at.
-pub(super) fn print_places(page: &mut Page, indent: usize, failure: &FailureGroup) {
-    let hint = failure.explanation().hint.map(|hint| hint.to_string());
-    for (label, text) in [("at", &failure.location), ("look at", &hint)] {
-        if let Some(text) = text {
-            page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), text);
-        }
-    }
-}
-
-/// Prints the context of a failure: its location and test step, the code to look at, the details,
-/// and the run's last output.
+/// Prints everything that follows the message of a failure: its location, the warnings of its run,
+/// the code to look at, the test step, the details and the run's last output.
 pub(super) fn print_context(
     page: &mut Page,
     indent: usize,
     failure: &FailureGroup,
-    brevity: Brevity,
+    limits: FailureLimits,
 ) {
-    print_places(page, indent, failure);
-    if let Some(step) = &failure.step {
-        page.labelled(indent, LABEL_WIDTH, ("step", TextStyle::Dim), step);
+    let mut print = |label: &str, text: &str, max_lines: usize| {
+        let width = page.width.saturating_sub(indent + LABEL_WIDTH);
+        let text = wrap_at_most(text, width, max_lines).join("\n");
+        page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), &text);
+    };
+    if let Some(location) = &failure.location {
+        print("at", location, usize::MAX);
     }
-    print_details(page, indent, failure, brevity.detail_lines);
+    for warning in failure.warnings.iter().take(limits.warnings) {
+        print("warning", warning, limits.message_lines);
+    }
+    let hint = failure.explanation().hint;
+    let sentences = hint.iter().map(ToString::to_string).take(limits.hints);
+    for (index, sentence) in sentences.enumerate() {
+        print(if index == 0 { "look at" } else { "or at" }, &sentence, usize::MAX);
+    }
+    if let Some(step) = failure.step.as_ref().filter(|_| limits.step_lines > 0) {
+        print("step", step, limits.step_lines);
+    }
+    print_details(page, indent, failure, limits.detail_lines);
+    print_output(page, indent, failure, limits.output_lines);
+}
+
+/// Prints the last `max_lines` lines that the failed run has printed.
+fn print_output(page: &mut Page, indent: usize, failure: &FailureGroup, max_lines: usize) {
     // Reserve two columns for the `> ` prefix. It marks every wrapped line as output from the
     // submission and not from the grader.
     let width = page.width.saturating_sub(indent + 2);
-    let max_lines =
-        if brevity.output_lines < OUTPUT_LINES { brevity.output_lines } else { usize::MAX };
+    let max_lines = if max_lines < OUTPUT_LINES { max_lines } else { usize::MAX };
     let mut output: Vec<&String> = failure.output.iter().collect();
     if max_lines < usize::MAX {
         // Remove duplicate lines to save space, because different servers often print the same
@@ -202,23 +195,21 @@ pub(super) fn print_context(
 
 /// Prints the failure's details, shortened to about `max_lines` lines. Keeps the last lines for a
 /// safety violation, whose details are an event history, and the first lines otherwise.
-pub(super) fn print_details(
-    page: &mut Page,
-    indent: usize,
-    failure: &FailureGroup,
-    max_lines: usize,
-) {
+fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lines: usize) {
     // If the failure has a log filter, its first detail line may explain the operations that the
     // filtered log shows. Print that line even if `max_lines` is 0.
     let is_explained = failure.log_filter.is_some() && failure.detail_hint.is_some();
     if max_lines == 0 && !is_explained {
         return;
     }
-    let width = page.width.saturating_sub(indent + 2 + HANGING_INDENT.len());
+    let width = page.width.saturating_sub(indent + 2);
     let indent_continuation =
         |(i, line)| if i == 0 { line } else { format!("{HANGING_INDENT}{line}") };
-    let wrap_detail =
-        |line: &String| wrap(line, width).into_iter().enumerate().map(indent_continuation);
+    let wrap_detail = |line: &String| {
+        let fits = wrap(line, width).len() == 1;
+        let width = if fits { width } else { width.saturating_sub(HANGING_INDENT.len()) };
+        wrap(line, width).into_iter().enumerate().map(indent_continuation)
+    };
     let mut lines: Vec<String> = failure.details.iter().flat_map(wrap_detail).collect();
     let shown_lines = match failure.kind {
         FailureKind::Style => MAX_STYLE_DETAIL_LINES,
@@ -283,15 +274,9 @@ impl Page {
         self.line(&format!("{:indent$}{label}{text}", ""));
     }
 
-    /// Prints the replay `command`, if there is one. The first command on the page that needs an
-    /// explanation is followed by a note.
+    /// Prints the replay `command`, if there is one.
     pub(super) fn replay_command(&mut self, indent: usize, command: Option<&str>) {
         let command = command.filter(|command| !command.is_empty());
         self.labelled_verbatim(indent, "replay", TextStyle::Command, command);
-        if let Some(note) = command.and_then(crate::replay::options_note)
-            && !std::mem::replace(&mut self.has_replay_note, true)
-        {
-            self.labelled(indent, LABEL_WIDTH, ("", TextStyle::Dim), note);
-        }
     }
 }

@@ -7,9 +7,10 @@
 
 use protocol::Clock;
 
+use super::Page;
 use super::text::{TextStyle, plain};
 use crate::interval::Rate;
-use crate::model::{SuiteReport, TestReport};
+use crate::model::{Report, SuiteReport, TestReport};
 use crate::table::{Align, Cell, EMPTY_CELL, Table};
 use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
@@ -44,7 +45,7 @@ pub(super) fn suite_tables(suite: &SuiteReport, clock: Clock, width: usize) -> V
     if fits(&combined_table) && !measured.is_empty() {
         return vec![combined_table];
     }
-    let verdicts = verdict_table(&tests, name_cell, width);
+    let verdicts = verdict_table(&tests, width);
     if measured.is_empty() {
         return vec![verdicts];
     }
@@ -57,15 +58,68 @@ pub(super) fn suite_tables(suite: &SuiteReport, clock: Clock, width: usize) -> V
     vec![verdicts, costs.unwrap_or_else(|| stacked_cost_table(&measured, cost_headings(clock)))]
 }
 
-/// Builds a table of verdicts for tests from several suites, labelled with their full IDs.
-pub(super) fn cross_suite_table(tests: &[&TestReport], width: usize) -> Table {
-    verdict_table(tests, |test| plain(&test.id).into(), width)
+/// Prints one line for each test that has a result. The closing lines of the report count the other
+/// tests.
+pub(super) fn print_test_lines(page: &mut Page, report: &Report) {
+    let has_result = |test: &&TestReport| {
+        test.runs > 0 && !test.is_unbuilt() && test.verdict != TestVerdict::NotImplemented
+    };
+    let tests: Vec<&TestReport> = report.tests().filter(has_result).collect();
+    let mut tables = [5, 2].into_iter().map(|costs| test_lines(&tests, costs));
+    let table = tables.find(|table| table.width() <= page.width);
+    // The first line has the empty headings.
+    for line in table.unwrap_or_else(|| test_lines(&tests, 0)).lines(page.painter).iter().skip(1) {
+        page.line(line);
+    }
 }
 
-fn verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell, width: usize) -> Table {
-    let table = flat_table("test", tests, label, verdict_headings(), verdict_cells);
+/// Builds a table without headings. Each row has a test's verdict, its runs, the first `costs` of
+/// its [median costs](median_costs), and the failure rate of a flaky test.
+fn test_lines(tests: &[&TestReport], costs: usize) -> Table {
+    let numbers = std::iter::repeat_n(Align::Right, 1 + costs);
+    let columns = [Align::Left; 2].into_iter().chain(numbers).chain([Align::Left]);
+    let mut table = Table::new(columns.map(|align| ("", align)));
+    for test in tests {
+        let rate = test.measured_rate().filter(|_| test.verdict == TestVerdict::Flaky);
+        let remark = rate.map(Rate::brief).or_else(|| test.real_clock_note());
+        let optional = median_costs(test).into_iter().take(costs).chain([remark]);
+        let mut cells = vec![
+            Cell::new(test.words(), verdict_style(test.verdict)),
+            plain(&test.id).into(),
+            describe_runs(test).into(),
+        ];
+        cells.extend(optional.map(|text| text.unwrap_or_default().into()));
+        table.push_row(cells);
+    }
+    table.without_empty_columns()
+}
+
+/// Returns the five figures that a course prints for a test, with their units.
+fn median_costs(test: &TestReport) -> [Option<String>; 5] {
+    [
+        test.virtual_s.map(|time| Scaled::durations(time).middle()),
+        test.rpcs.map(|rpcs| plural(rpcs.median, "RPC")),
+        test.bytes.map(|bytes| Scaled::bytes(bytes).middle()),
+        test.commits.map(|commits| plural(commits.median, "commit")),
+        (test.servers > 0).then(|| plural(test.servers.into(), "server")),
+    ]
+}
+
+/// Describes the runs of `test`, for example as `50 runs` or `3 of 50 failed`.
+fn describe_runs(test: &TestReport) -> String {
+    if (1..test.runs).contains(&test.failed) {
+        format!("{} of {} failed", count(test.failed), count(test.runs))
+    } else if test.missing_runs() > 0 {
+        format!("{} of {}", count(test.runs), plural(test.planned, "run"))
+    } else {
+        plural(test.runs, "run")
+    }
+}
+
+fn verdict_table(tests: &[&TestReport], width: usize) -> Table {
+    let table = flat_table("test", tests, name_cell, verdict_headings(), verdict_cells);
     let table = table.without_empty_columns();
-    if table.width() <= width { table } else { stacked_verdict_table(tests, label) }
+    if table.width() <= width { table } else { stacked_verdict_table(tests) }
 }
 
 type Heading = (&'static str, Align);
@@ -89,10 +143,10 @@ fn flat_table(
 }
 
 /// Builds a table of verdicts for narrow windows, with each test's name on a separate line.
-fn stacked_verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell) -> Table {
+fn stacked_verdict_table(tests: &[&TestReport]) -> Table {
     let mut table = Table::new([("test", Align::Left)].into_iter().chain(verdict_headings()));
     for test in tests {
-        table.push_span(label(test));
+        table.push_span(name_cell(test));
         table.push_row(std::iter::once("".into()).chain(verdict_cells(test)).collect());
     }
     table

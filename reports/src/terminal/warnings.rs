@@ -1,7 +1,8 @@
 //! Prints the warnings of all tests. Warnings of the same kind are printed once.
 
 use super::Page;
-use super::text::{TextStyle, wrap_at_most};
+use super::text::TextStyle;
+use crate::causes::Cause;
 use crate::groups::shape;
 use crate::model::{Report, TestReport, Warning};
 use crate::units::plural;
@@ -44,24 +45,19 @@ fn group_warnings(report: &Report) -> Vec<WarningGroup<'_>> {
     groups
 }
 
-/// Prints the first `max_warnings` warnings in at most three lines each, followed by the number of
-/// remaining warnings.
-pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warnings: usize) {
-    let warnings = group_warnings(report);
-    for WarningGroup { example, .. } in warnings.iter().take(max_warnings) {
-        for line in wrap_at_most(&format!("warning: {}", example.message), page.width, 3) {
-            page.line(&line);
+/// Prints each kind of warning once, with the tests that produced it. Omits the kinds that belong to
+/// the failure of one of `causes`.
+pub(super) fn print_warnings(page: &mut Page, report: &Report, causes: &[Cause<'_>]) {
+    let is_in_failure = |warning: &Warning, cause: &Cause<'_>| {
+        let mut messages = cause.failure.iter().flat_map(|failure| &failure.warnings);
+        messages.any(|message| shape(message) == shape(&warning.message))
+    };
+    let mut warnings = group_warnings(report);
+    for cause in causes {
+        for warning in cause.test.warnings.iter().filter(|warning| is_in_failure(warning, cause)) {
+            warnings.retain(|group| !have_same_kind(group.example, warning));
         }
     }
-    if warnings.len() > max_warnings {
-        let noun = if max_warnings > 0 { "more warning" } else { "warning" };
-        page.line(&format!("and {}", plural((warnings.len() - max_warnings) as u64, noun)));
-    }
-}
-
-/// Prints each kind of warning once, with the tests that produced it.
-pub(super) fn print_warnings(page: &mut Page, report: &Report) {
-    let warnings = group_warnings(report);
     if warnings.is_empty() {
         return;
     }

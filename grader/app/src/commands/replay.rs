@@ -109,7 +109,6 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let views =
         if program.observer.is_some() { views.disable_if_trace_empty(&result)? } else { views };
 
-    let is_log_shown = views.is_log_on_screen();
     let origin = RunOrigin::new(&source, &harness, &base);
     let line = replay_command(&origin, &planned, &args, &run_environment, isolation, result.mark());
     let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
@@ -124,7 +123,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let is_explained =
         args.why && result.failure().is_some_and(|failure| !failure.kind.says_nothing());
     if !is_explained {
-        screen.print(&summary::describe_run(&result, is_log_shown, screen))?;
+        screen.print(&summary::describe_run(&result, base.detail, screen))?;
     }
     kept_files::save_and_print(&result, &request, &base, screen)?;
     suggest_real_clock(&result);

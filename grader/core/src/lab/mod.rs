@@ -23,9 +23,6 @@ use crate::suggest::hint;
 pub const RAFT: &str = "raft";
 /// The kinds of the built-in contracts that can be implemented in languages other than Rust.
 pub(crate) const ANY_LANGUAGE_KINDS: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
-/// The kind of the contract that exposes a Raft's internals, so that tests can check individual
-/// rules.
-pub const RAFT_INTERNALS: &str = "raft-internals";
 
 /// ID of the suite that tests the toolkit's own network instead of a submission. This suite needs
 /// no contract from a submission, so it may omit `needs`.

@@ -17,16 +17,14 @@ mod key_listener;
 mod run_output;
 mod status;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
 use anstyle::{AnsiColor, Style};
-use protocol::{Clock, Failure, FailureKind};
+use protocol::{Failure, FailureKind};
 use reports::groups::{GROUP_CAP, Key};
-use reports::unbuilt::STEP;
-use reports::units::on_real_clock;
-use reports::{Overrun, RunOutcome, TestVerdict};
+use reports::{Overrun, RunOutcome};
 
 use self::bars::ProgressBars;
 use self::key_listener::KeyListener;
@@ -86,10 +84,6 @@ struct ProgressView {
     bars: Option<ProgressBars>,
     /// The full ID of each test, by test index.
     test_ids: Vec<String>,
-    /// For each test, its planned clock and the number of its runs that used a different clock.
-    clocks: Vec<(Clock, u64)>,
-    /// The build error message for each test whose lab failed to build, by test index.
-    build_errors: BTreeMap<usize, String>,
     /// The failure causes that have already been printed. `None` in fail-fast mode, which prints no
     /// causes because the report follows the first failure immediately.
     printed_causes: Option<BTreeSet<Key>>,
@@ -103,22 +97,12 @@ impl ProgressView {
         status::set_shown_session(Some(Arc::clone(&status)));
         let listener = bars.as_ref().and_then(|_| KeyListener::spawn(status::print_status));
         let test_ids = session.tests.iter().map(|test| test.id.clone()).collect();
-        let clocks = session.tests.iter().map(|test| (test.clock, 0)).collect();
         let printed_causes = (!session.fail_fast).then(BTreeSet::new);
-        Self {
-            listener,
-            status,
-            bars,
-            test_ids,
-            clocks,
-            build_errors: BTreeMap::new(),
-            printed_causes,
-        }
+        Self { listener, status, bars, test_ids, printed_causes }
     }
 
     fn on_event(&mut self, event: &Event<'_>) {
-        let Self { listener, status, bars, test_ids, clocks, build_errors, printed_causes } = self;
-        let progress = &status.progress;
+        let Self { listener, status, bars, test_ids, printed_causes } = self;
         match (event, bars) {
             (Event::RunStarted { job, seed }, Some(bars)) => {
                 let has_keys = listener.is_some();
@@ -127,58 +111,21 @@ impl ProgressView {
                 let run = format!("{hint}{}, run {}", test_ids[job.test], job.iteration + 1);
                 bars.show_latest(&run, *seed);
             }
-            (Event::RunFinished { job, outcome, effect, .. }, bars) => {
+            (Event::RunFinished { job, outcome, effect, .. }, Some(bars)) => {
                 status.record_run(effect.passed);
-                if let Some(bars) = bars {
-                    bars.record_run(job.test, effect.passed);
-                }
-                let (clock, other_clock_runs) = &mut clocks[job.test];
-                *other_clock_runs +=
-                    u64::from(outcome.record.as_ref().is_some_and(|record| record.clock != *clock));
-                let line = match outcome
-                    .failure
-                    .as_ref()
-                    .filter(|failure| failure.step.as_deref() == Some(STEP))
+                bars.record_run(job.test, effect.passed);
+                // A user who watches the bars can stop a long session at a failure. A log gets each
+                // failure only once, in the report.
+                let failure = printed_causes.as_mut().and_then(|seen| new_failure(outcome, seen));
+                for text in failure.into_iter().chain(effect.overrun.as_ref().map(describe_overrun))
                 {
-                    Some(Failure { message, .. }) => {
-                        let is_new = build_errors.values().all(|printed| printed != message);
-                        build_errors.insert(job.test, message.clone());
-                        is_new.then(|| format!("{} {message}", styled(FAIL_STYLE, "FAIL")))
-                    }
-                    None => printed_causes
-                        .as_mut()
-                        .and_then(|printed| new_failure_line(outcome, printed)),
-                };
-                match line {
-                    Some(line) if bars.is_some() => {
-                        progress.line(&bars::truncate_to_line(&line, 0));
-                    }
-                    Some(line) => progress.line(&line),
-                    None => {}
+                    let line = format!("{} {text}", styled(FAIL_STYLE, "FAIL"));
+                    status.progress.line(&bars::truncate_to_line(&line, 0));
                 }
-                if let Some(overrun) = &effect.overrun {
-                    progress.line(&overrun_line(overrun));
-                }
-                progress.heartbeat(|| status.summary());
             }
-            (Event::TestDecided { test, .. }, _) if build_errors.contains_key(test) => {}
-            (Event::TestDecided { test, verdict: TestVerdict::NotImplemented, .. }, None) => {
-                let label = styled(TODO_STYLE, "todo ");
-                progress.line(&format!("{label} {} is not implemented", test_ids[*test]));
-            }
-            (Event::TestDecided { test, verdict, runs, failed, figures }, None) => {
-                let label = match verdict {
-                    TestVerdict::Pass => styled(PASS_STYLE, "pass "),
-                    TestVerdict::Flaky => styled(FAIL_STYLE, "flaky"),
-                    TestVerdict::Undetermined => styled(FAIL_STYLE, "?    "),
-                    TestVerdict::Fail | TestVerdict::NotImplemented => styled(FAIL_STYLE, "fail "),
-                };
-                let (id, passed) = (&test_ids[*test], runs - failed);
-                let median_prefix = if *runs > 1 { "median " } else { "" };
-                let figures = figures.map_or_else(String::new, |f| format!(": {median_prefix}{f}"));
-                let mark = on_real_clock(clocks[*test].1, *runs);
-                let mark = mark.map_or_default(|mark| format!(" ({mark})"));
-                progress.line(&format!("{label} {id} {passed} of {runs}{mark}{figures}"));
+            (Event::RunFinished { effect, .. }, None) => {
+                status.record_run(effect.passed);
+                status.progress.heartbeat(|| status.summary());
             }
             _ => {}
         }
@@ -193,40 +140,29 @@ impl Drop for ProgressView {
 
 /// Text style for failures.
 const FAIL_STYLE: Style = AnsiColor::Red.on_default().bold();
-/// Text style for passed tests.
-const PASS_STYLE: Style = AnsiColor::Green.on_default();
-
-/// Text style for tests that are not implemented yet.
-const TODO_STYLE: Style = AnsiColor::Yellow.on_default();
 
 /// Wraps `text` in the ANSI escape codes for `style`.
 fn styled(style: Style, text: impl fmt::Display) -> String {
     format!("{style}{text}{style:#}")
 }
 
-/// Returns the progress line for a failed run, and adds its cause to `printed`. Returns `None` if
-/// the run passed, the cause was already printed, too many causes were printed, or the code is not
-/// implemented.
-fn new_failure_line(outcome: &RunOutcome, printed: &mut BTreeSet<Key>) -> Option<String> {
+/// Describes a failed run, and adds its cause to `printed`. Returns `None` if the run passed, the
+/// cause was already printed, too many causes were printed, or the code is not implemented.
+fn new_failure(outcome: &RunOutcome, printed: &mut BTreeSet<Key>) -> Option<String> {
     let failure =
         outcome.verdict().filter(|failure| failure.kind != FailureKind::NotImplemented)?;
     if printed.len() >= GROUP_CAP || !printed.insert(Key::across_tests(&failure)) {
         return None;
     }
-    let label = styled(FAIL_STYLE, "FAIL");
-    let (test, seed, number) = (&outcome.test, outcome.seed, outcome.iteration + 1);
-    let headline = failure.headline();
-    let headline = headline.lines().next().unwrap_or_default();
-    Some(format!("{label} {test}, run {number}: {headline} (seed {seed})"))
+    let headline = Failure { hint: None, ..Failure::clone(&failure) }.headline();
+    Some(format!("{}: {}", outcome.test, headline.lines().next().unwrap_or_default()))
 }
 
-/// Returns the progress line for an iteration that exceeded the total time limit of its suites.
-fn overrun_line(overrun: &Overrun) -> String {
-    let label = styled(FAIL_STYLE, "FAIL");
+/// Describes an iteration that exceeded the total time limit of its suites.
+fn describe_overrun(overrun: &Overrun) -> String {
     let Overrun { name, iteration, time_s, limit_s } = overrun;
     let number = iteration + 1;
     format!(
-        "{label} {name}, iteration {number}: the tests have taken {time_s:.3} s in total, but the \
-         limit is {limit_s} s"
+        "{name}, iteration {number}: the tests took {time_s:.3} s, but the limit is {limit_s} s"
     )
 }

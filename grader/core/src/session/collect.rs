@@ -4,7 +4,7 @@ use protocol::trace::stderr::PREFIX;
 use protocol::{Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
-use reports::{Aggregate, RunEffect, RunOutcome, SourceCheck, TestVerdict};
+use reports::{Aggregate, RunEffect, RunOutcome, SourceCheck};
 use runner::{Ending, RunResult};
 
 use super::Session;
@@ -37,17 +37,13 @@ pub struct Collector<'a> {
     test_progress: Vec<TestProgress>,
 }
 
-/// Counts the started and finished runs of one test.
+/// Counts the finished runs of one test.
 #[derive(Clone, Copy, Debug, Default)]
 struct TestProgress {
-    /// Number of runs that have started.
-    started_runs: u64,
     /// Number of runs that have finished.
     finished_runs: u64,
     /// The iteration number after the highest iteration that has finished.
     end_iteration: u64,
-    /// Whether the final verdict of the test has already been reported.
-    is_decided: bool,
 }
 
 impl<'a> Collector<'a> {
@@ -70,11 +66,6 @@ impl<'a> Collector<'a> {
             forecast: None,
             test_progress,
         }
-    }
-
-    /// Records that the run `job` has started.
-    pub(crate) fn record_start(&mut self, job: Job) {
-        self.test_progress[job.test].started_runs += 1;
     }
 
     /// Writes an interim report if one is due.
@@ -179,29 +170,6 @@ impl<'a> Collector<'a> {
             mark: result.mark(),
         }
         .to_string()
-    }
-
-    /// Returns (verdict, number of runs, number of failed runs) for the test with index `test`, if
-    /// its planned runs have finished. Returns `None` before that, and after the first result.
-    ///
-    /// A test may be abandoned because it hangs. Its verdict is then final as soon as all of its
-    /// started runs have finished.
-    pub(crate) fn take_final_verdict(
-        &mut self,
-        session: &Session,
-        test: usize,
-    ) -> Option<(TestVerdict, u64, u64)> {
-        let progress = &mut self.test_progress[test];
-        let is_last = progress.finished_runs == progress.started_runs
-            && session.hang_tracker.is_abandoned(test);
-        if progress.is_decided || (progress.finished_runs < session.planned_runs(test) && !is_last)
-        {
-            return None;
-        }
-        progress.is_decided = true;
-        let id = &session.tests[test].id;
-        let (runs, failed) = self.aggregate.progress(id)?;
-        Some((self.aggregate.verdict(id)?, runs, failed))
     }
 
     /// Returns the number of finished runs of the test with index `test`.

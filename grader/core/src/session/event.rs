@@ -1,9 +1,8 @@
 //! Defines the stream of events that a session emits. The terminal display only consumes these
 //! events.
 
-use protocol::Figures;
 use reports::units::plural;
-use reports::{RunEffect, RunOutcome, TestVerdict};
+use reports::{RunEffect, RunOutcome};
 use runner::Log;
 
 use super::Session;
@@ -31,19 +30,6 @@ pub enum Event<'a> {
         effect: RunEffect,
         /// The output of the run.
         log: &'a Log,
-    },
-    /// The last run of a test has finished, so the test has a verdict.
-    TestDecided {
-        /// Index of the test in the session.
-        test: usize,
-        /// The verdict on all runs of the test.
-        verdict: TestVerdict,
-        /// Number of runs of the test.
-        runs: u64,
-        /// Number of failed runs of the test.
-        failed: u64,
-        /// The median of each measurement over the test's runs. `None` if no run produced a record.
-        figures: Option<Figures>,
     },
     /// The session has finished and will start no more runs.
     Ended,

@@ -279,8 +279,8 @@ impl Session {
         }
     }
 
-    /// Executes the added runs that follow the planned runs, and reports the verdicts of their
-    /// tests. The arguments are those of [`run_iterations`](Self::run_iterations).
+    /// Executes the added runs that follow the planned runs. The arguments are those of
+    /// [`run_iterations`](Self::run_iterations).
     pub(crate) fn run_added(
         &self,
         holder: &Holder<'_>,
@@ -290,9 +290,6 @@ impl Session {
     ) {
         self.run_iterations(self.count..u64::MAX, holder, cancel, collector, reporter);
         collector.plan_added_runs(self);
-        for test in (0..self.tests.len()).filter(|_| !cancel.is_cancelled()) {
-            self.report_final_verdict(test, collector, reporter);
-        }
     }
 
     /// Executes all runs of `iterations`, or stops early if `cancel` is triggered.
@@ -328,7 +325,6 @@ impl Session {
                 // thread, and the report must not depend on how far ahead they are.
                 _ if has_stopped => {}
                 Message::Started(job) => {
-                    collector.record_start(job);
                     reporter.on_event(&Event::RunStarted { job, seed: self.run_seed(job) });
                 }
                 Message::Finished(job, run) => {
@@ -363,23 +359,7 @@ impl Session {
         let has_overrun = noted.overrun.is_some();
         let log = &run.result.log;
         reporter.on_event(&Event::RunFinished { job, outcome: &outcome, effect: noted, log });
-        if self.added.max_runs(job.test) == Some(0) {
-            self.report_final_verdict(job.test, collector, reporter);
-        }
         has_overrun
-    }
-
-    /// Reports the verdict of the test with index `test`, if all its runs have just finished.
-    fn report_final_verdict(
-        &self,
-        test: usize,
-        collector: &mut Collector<'_>,
-        reporter: &mut dyn Reporter,
-    ) {
-        if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, test) {
-            let figures = collector.aggregate.figures(&self.tests[test].id);
-            reporter.on_event(&Event::TestDecided { test, verdict, runs, failed, figures });
-        }
     }
 }
 

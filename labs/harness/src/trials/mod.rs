@@ -312,8 +312,7 @@ impl Session<'_> {
             let shows_log = is_verbose && !(run.is_extra && result.passed());
             report::print_log_and_comparison(&result, &name, settings, shows_log);
             let to_failed = |reason: &str| {
-                let text = report::failure_report(reason, &result, &name, run, settings);
-                Outcome::Failed(text + &report::shrink_advice(id, run.seed, settings))
+                Outcome::Failed(report::failure_report(reason, &result, &name, run, settings))
             };
             match &result.ending {
                 Ending::Passed => {
@@ -337,8 +336,10 @@ impl Session<'_> {
                 }
                 Ending::Failed(_) if may_be_ignored(&result) => has_undetermined_run = true,
                 Ending::Failed(_) | Ending::Cancelled => {
-                    let failure = result.failure().map(ToString::to_string);
-                    return Ok(to_failed(failure.as_deref().unwrap_or("cancelled")));
+                    let failure = result.failure().map_or("cancelled".into(), ToString::to_string);
+                    let warnings = report::format_warnings(&result);
+                    let warnings = warnings.map_or_default(|lines| format!("\n{lines}"));
+                    return Ok(to_failed(&(failure + &warnings)));
                 }
             }
         }

@@ -32,17 +32,6 @@ pub(super) fn print_log_and_comparison(
     }
 }
 
-/// Returns the line of a failure report that explains how to shrink the scenario of `seed`. Returns
-/// an empty string unless the test `id` generates a random scenario on the simulated clock.
-pub(super) fn shrink_advice(id: &str, seed: u64, settings: Settings) -> String {
-    let Settings { clock, policy, isolation, .. } = settings;
-    if id.rsplit('/').next() != Some(scenario::DRAWN_TEST) || clock != Clock::Sim {
-        return String::new();
-    }
-    let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
-    format!("\nto shrink the failing scenario: grader explore --test {id} {run_flags}")
-}
-
 /// Describes how a replay of the test `name` compares with the original run. Returns `None` if the
 /// run is not a replay or there is nothing to report.
 fn compare_with_original(result: &RunResult, name: &str, settings: Settings) -> Option<String> {
@@ -117,17 +106,10 @@ pub(super) fn failure_report(
     let line = cargo_test_command(variables, name, settings);
     let _ = write!(text, "\nreplay: {line}");
     if clock == Clock::Real {
-        return format!(
-            "{text}\n        To see the full log, also set `{}=3`",
-            settings::VLEVEL_VAR
-        );
+        return text;
     }
     let id = name.split("::").next().unwrap_or(name);
-    let line = grader_replay_command(result, id, run, settings);
-    format!(
-        "{text}\nlog:    {line} --log\n        To search for the cause of a rare failure, replace \
-         `--log` with `--why`"
-    )
+    format!("{text}\nlog:    {} --log", grader_replay_command(result, id, run, settings))
 }
 
 /// Returns the `grader replay` command for a failed `run` of the test `id`.

@@ -70,14 +70,16 @@ impl<'a> LogView<'a> {
         // if colors are disabled for the terminal.
         let color = to_screen || terminal::always_colors();
         let options = Options { width, color };
-        let text = render(trace, &selection, options);
         if !to_screen {
+            let text = render(trace, &selection, options);
             return exit::unless_closed(self.writer.write(text.as_bytes()));
         }
+        let ExcerptCandidates { windows, description } = ExcerptCandidates::from_trace(trace);
+        let trace = &without_failure_text(trace.clone());
+        let text = render(trace, &selection, options);
         let lines = text.lines().count();
         let has_times = self.args.from.is_some() || self.args.to.is_some();
         let may_cut = lines > line_limit(trace) && !has_times && !self.args.all;
-        let ExcerptCandidates { windows, description } = ExcerptCandidates::from_trace(trace);
         let excerpt =
             may_cut.then(|| render_excerpt(trace, &selection, &windows, options)).flatten();
         let Some((window, part)) = excerpt else {
@@ -91,6 +93,14 @@ impl<'a> LogView<'a> {
         );
         Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))
     }
+}
+
+/// Removes the description of the failure from `trace`. The replay prints it below the log.
+fn without_failure_text(mut trace: Trace) -> Trace {
+    if let Some(lines) = trace.end.as_mut().and_then(|end| end.failure.as_mut()) {
+        lines.clear();
+    }
+    trace
 }
 
 /// Renders the log for the widest of `windows` that fits into the line limit, or for the

@@ -1,7 +1,5 @@
 //! Formats the result of a replayed run, and compares it with the failure in a report.
 
-use std::fmt::Write;
-
 use protocol::mark::Mark;
 use protocol::trace::hash;
 use protocol::{Clock, Failure, Observation, Record};
@@ -9,60 +7,43 @@ use runner::RunResult;
 
 use super::recorded_failure::RecordedFailure;
 use crate::exit;
-use crate::terminal::Screen;
+use crate::terminal::{Detail, Screen};
 
-/// Formats the result of a run for `screen`. If `is_log_shown` is true, omits the location and the
-/// details of the failure, because the printed log already contains them.
-pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Screen) -> String {
-    let mut text = String::new();
-    // Wrap lines only on a terminal, which would otherwise break them inside a word. In a file,
-    // unwrapped lines are easier to search.
-    let format_line =
-        |line: String| if screen.is_terminal() { screen.wrapped(&line) } else { line + "\n" };
-    if let Some(failure) = result.failure() {
-        let facts = Failure { hint: None, ..failure.clone() }.headline();
-        text += &format_line(format!("failed: {facts}"));
-        let hint = reports::hint::for_failure(failure);
-        text.extend(hint.map(|hint| format_line(format!("  look at: {hint}"))));
-    } else {
-        text += &format_line("passed".to_owned());
-    }
-    // Writing to a string cannot fail.
-    if let Some(Failure { step, location, details, .. }) =
-        result.failure().filter(|_| !is_log_shown)
-    {
-        for (label, value) in [("step", step), ("at", location)] {
-            if let Some(value) = value {
-                let _ = writeln!(text, "  {label}: {value}");
-            }
-        }
-        for line in details {
-            let _ = writeln!(text, "  {line}");
-        }
-    }
+/// Formats the result of a run for `screen`. With [`Detail::All`], also lists the properties that
+/// were checked.
+pub(super) fn describe_run(result: &RunResult, detail: Detail, screen: Screen) -> String {
+    let mut lines = result.failure().map_or_else(|| vec!["passed".to_owned()], describe_failure);
     if let Some(record) = &result.record {
-        for line in &record.history {
-            let _ = writeln!(text, "  {line}");
-        }
-        for warning in &record.warnings {
-            text += &format_line(format!("warning: {warning}"));
-        }
-        text += &screen.wrapped(&format!(
-            "{} on the {} clock; {:.3} s wall time, {:.3} s CPU time, {} scheduler steps",
-            record.figures(),
-            record.clock.name(),
-            record.wall_s,
-            record.cpu_s,
-            record.steps
-        ));
-        for line in format_properties(record, result.failure()) {
-            text += &screen.wrapped(&line);
+        lines.extend(record.history.iter().map(|line| format!("  {line}")));
+        lines.extend(record.warnings.iter().map(|warning| format!("warning: {warning}")));
+        lines.push(format!("{} on the {} clock", record.figures(), record.clock.name()));
+        if detail == Detail::All {
+            let Record { wall_s, cpu_s, steps, .. } = record;
+            lines.push(format!(
+                "{wall_s:.3} s wall time, {cpu_s:.3} s CPU time, {steps} scheduler steps"
+            ));
+            lines.extend(format_properties(record, result.failure()));
         }
         if !record.trace_hash.is_empty() {
-            let _ = writeln!(text, "trace hash {}", record.trace_hash);
+            lines.push(format!("trace hash {}", record.trace_hash));
         }
     }
-    text
+    let text = lines.join("\n") + "\n";
+    // Wrap lines only on a terminal, which would otherwise break them inside a word. In a file,
+    // unwrapped lines are easier to search.
+    if screen.is_terminal() { screen.wrapped(&text) } else { text }
+}
+
+fn describe_failure(failure: &Failure) -> Vec<String> {
+    let facts = Failure { hint: None, ..failure.clone() }.headline();
+    let hint = reports::hint::for_failure(failure).map(|hint| hint.to_string());
+    let fields = [("at", &failure.location), ("look at", &hint), ("step", &failure.step)];
+    let mut lines = vec![format!("failed: {facts}")];
+    for (label, value) in fields {
+        lines.extend(value.iter().map(|value| format!("  {label}: {value}")));
+    }
+    lines.extend(failure.details.iter().map(|line| format!("  {line}")));
+    lines
 }
 
 /// Describes the outcome of the run without a debugger. Adds a note if the run differs from the

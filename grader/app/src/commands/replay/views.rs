@@ -131,8 +131,7 @@ impl<'a> TraceViews<'a> {
         Screen::beside(self.html_writer.as_ref())
     }
 
-    /// Returns whether the log is printed to standard output. The log ends with the details of the
-    /// failure, so the caller does not have to repeat them.
+    /// Returns whether the log is printed to standard output.
     pub(super) fn is_log_on_screen(&self) -> bool {
         self.log.as_ref().is_some_and(LogView::is_on_screen)
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use reports::terminal::summary::Layout;
 use reports::units::{clocks, count, plural};
-use reports::{Report, Shard};
+use reports::{Report, Shard, TestVerdict};
 
 use super::RunCommand;
 use crate::build::Harness;
@@ -19,10 +19,6 @@ use crate::session::part::PartFile;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, Screen};
 
-/// Number of terminal rows that the text of [`format_heading`] takes in a narrow window, including
-/// the blank line below it.
-const HEADING_ROWS: usize = 3;
-
 impl RunCommand<'_> {
     /// Writes the report to the output files and the history, and prints it with a suggested next
     /// step. For a shard, finishes the shard's result file instead of writing to the history.
@@ -35,15 +31,11 @@ impl RunCommand<'_> {
     ) -> Result<()> {
         let Self { plan, base, outputs } = *self;
         let is_complete = interrupt.external_signal().is_none();
-        let suites = &harness.catalogue.suites;
         let go_advice = plan.source.go_package().and_then(|lab| {
             next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
         });
-        let fewest_runs = report.tests().map(|test| test.planned).min().unwrap_or(0);
-        let count =
-            if plan.duration.is_some() { u64::MAX } else { fewest_runs.max(plan.tests.count) };
         let advice = go_advice
-            .or_else(|| terminal::is_watched().then(|| next_step::suggest(report, count, suites)));
+            .or_else(|| next_step::suggest_missing_code(report).filter(|_| terminal::is_watched()));
         let reminder = plan.memory.as_ref().and_then(|memory| memory.reminder(report));
         let advice = (reminder.map(|note| note + "\n").or(advice))
             .filter(|_| is_complete && base.detail != Detail::Failures && !base.hides_tests());
@@ -89,17 +81,16 @@ impl RunCommand<'_> {
             latest
                 .is_some_and(|entry| entry.path == report.submission.path.as_ref().map(Into::into))
         };
-        let mut layout = Layout::default();
-        layout.fail_fast = plan.tests.fail_fast;
-        layout.folder = folder.as_deref();
-        layout.is_latest = is_saved
+        let is_latest = is_saved
             && report.totals.failed_runs > 0
             && base.uses_default_history()
-            && layout.folder.is_some_and(is_latest_in);
-        let gap = if base.detail == Detail::Failures { "" } else { "\n" };
-        let heading_rows = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
-        let text =
-            screen.render_in(report, base.detail, layout, heading_rows + advice.lines().count());
+            && folder.as_deref().is_some_and(is_latest_in);
+        let fail_fast = plan.tests.fail_fast;
+        let layout =
+            Layout { fail_fast, is_latest, folder: folder.as_deref(), ..Layout::default() };
+        let has_gap = base.detail != Detail::Failures && report.verdict() != TestVerdict::Pass;
+        let gap = if has_gap || base.detail == Detail::All { "\n" } else { "" };
+        let text = screen.render_in(report, base.detail, layout, advice.lines().count());
         screen.print(&format!("{gap}{text}"))
     }
 }
