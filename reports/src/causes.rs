@@ -17,7 +17,7 @@ pub(crate) enum Rank {
     Panic,
     /// A safety violation proves that a certain rule was broken.
     Violation,
-    /// The runtime has stopped the code, for example because of a deadlock.
+    /// The runtime has stopped the code at a known line, for example because of a deadlock.
     Stopped,
     /// A check has failed or a limit was exceeded, which is often only a consequence.
     Symptom,
@@ -32,7 +32,7 @@ impl FailureGroup {
             FailureKind::Safety => Rank::Violation,
             kind if kind.says_nothing() => Rank::Inconclusive,
             FailureKind::Style | FailureKind::NotImplemented => Rank::Symptom,
-            kind if kind.is_symptom() => Rank::Symptom,
+            kind if kind.is_symptom() || self.location.is_none() => Rank::Symptom,
             _ => Rank::Stopped,
         }
     }

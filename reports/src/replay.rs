@@ -94,9 +94,9 @@ pub fn within(line: &str, folder: &std::path::Path) -> String {
     self::line(words)
 }
 
-/// Returns a short command that replays the same run as `line`, if that run is the failure with this
-/// `number` in the latest session. Returns `None` if `line` has an option that a replay does not
-/// take from a stored report, because the option can run code.
+/// Returns a short command that replays the same run as `line`, if that run is the failure with
+/// this `number` in the latest session. Returns `None` if `line` has an option that a replay does
+/// not take from a stored report, because the option can run code.
 pub(crate) fn from_history(line: &str, number: Option<usize>) -> Option<String> {
     let words = words(line)?;
     if words.iter().any(|word| word == "--harness" || word == "--config") {

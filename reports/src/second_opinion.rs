@@ -2,6 +2,9 @@
 //! on the real clock or the run passed in a second attempt. That pass replaces the failure for the
 //! points, but never gives the test the verdict `pass`.
 
+use std::cmp::Reverse;
+
+use protocol::FailureKind;
 use serde::{Deserialize, Serialize};
 
 use crate::groups::Key;
@@ -90,10 +93,15 @@ impl TestReport {
         self.verdict = verdict.with_replaced_runs(self.replaced_runs);
     }
 
-    /// Returns a key for the test's first listed failure, or `None` if the test has no failures.
-    /// Two tests have the same key if these failures would be in the same group.
+    /// Returns a key for the test's main failure, or `None` if the test has no failures. The main
+    /// failure is a safety violation, or else the most frequent failure. Two tests have the same
+    /// key if their main failures would be in the same group.
     pub fn failure_key(&self) -> Option<Key> {
-        Some(Key::of(&self.failures.first()?.as_failure()))
+        let main_failure = self
+            .failures
+            .iter()
+            .min_by_key(|failure| (failure.kind != FailureKind::Safety, Reverse(failure.runs)));
+        Some(Key::of(&main_failure?.as_failure()))
     }
 
     /// Describes the result of the test's real-clock reruns and second attempts. Returns `None` if

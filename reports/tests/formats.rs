@@ -159,7 +159,8 @@ mod of_junit {
         else {
             panic!("it failed")
         };
-        assert_eq!((kind, reruns.runs.len()), (NonSuccessKind::Failure, 1));
+        // The first failure is a panic, which JUnit calls an error.
+        assert_eq!((kind, reruns.runs.len()), (NonSuccessKind::Error, 1));
         assert_eq!(reruns.kind, quick_junit::FlakyOrRerun::Flaky);
         let TestCaseStatus::Success { flaky_runs } = case(junit::Flaky::Passes).status else {
             panic!("it passed in the end")

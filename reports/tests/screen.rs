@@ -111,7 +111,8 @@ proptest! {
         let has_panic = failures.iter().any(|failure| failure.kind == FailureKind::Panic);
         let runs = failures.into_iter().enumerate().map(|(number, failure)| {
             let location = Some(format!("src/file{number}.rs:7:9"));
-            let mut run = failed_run(number % 3, number as u64 / 3, Failure { location, ..failure });
+            let failure = Failure { location, ..failure };
+            let mut run = failed_run(number % 3, number as u64 / 3, failure);
             run.output.clone_from(&output);
             run
         });
@@ -131,7 +132,8 @@ proptest! {
         let panics = report.replayable().filter(|(_, failure)| failure.kind == FailureKind::Panic);
         for (index, (_, panic)) in panics.enumerate() {
             let location = panic.location.as_ref().unwrap();
-            let (_, numbered) = text.split_once(&format!("\n{}. ", index + 1)).unwrap_or(("", &text));
+            let number = format!("\n{}. ", index + 1);
+            let numbered = text.split_once(&number).map_or(&*text, |(_, rest)| rest);
             let (_, named) = numbered.split_once("src/file").unwrap();
             prop_assert!(location.ends_with(&named[..named.find(":9").unwrap() + 2]), "{text}");
         }
@@ -194,6 +196,7 @@ fn screen_shows_the_whole_replay_command_if_the_history_cannot_supply_an_option(
 fn passed_session_has_one_line_for_each_test_and_three_closing_lines() {
     let runs = (0..3).flat_map(|test| (0..50).map(move |run| passed_run(test, run)));
     let mut report = build_report(vec![part2_suite(3)], 50, runs, false);
+    report.suites[0].slow = false;
     let sandbox = crate::fixtures::sandbox("auto", [None; 3]);
     let isolation = Some(protocol::Isolation::None);
     report.sandbox = Some(reports::Sandbox { isolation, ..sandbox });

@@ -45,8 +45,8 @@ fn group_warnings(report: &Report) -> Vec<WarningGroup<'_>> {
     groups
 }
 
-/// Prints each kind of warning once, with the tests that produced it. Omits the kinds that belong to
-/// the failure of one of `causes`.
+/// Prints each kind of warning once, with the tests that produced it. Omits the kinds that belong
+/// to the failure of one of `causes`.
 pub(super) fn print_warnings(page: &mut Page, report: &Report, causes: &[Cause<'_>]) {
     let is_in_failure = |warning: &Warning, cause: &Cause<'_>| {
         let mut messages = cause.failure.iter().flat_map(|failure| &failure.warnings);

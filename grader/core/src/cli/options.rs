@@ -66,9 +66,9 @@ pub struct GlobalArgs {
     pub(crate) cache_size: Option<values::CacheSize>,
     /// How to show progress [default: auto]
     ///
-    /// `bar` shows progress bars, `plain` prints lines of text, and `none` shows no progress.
-    /// `auto` means `bar` on a terminal, and `plain` otherwise. While the bars are shown, press a
-    /// key to see which tests are running.
+    /// `bar` shows progress bars, `plain` prints a line every ten seconds, and `none` shows no
+    /// progress. `auto` means `bar` on a terminal, and `plain` otherwise. While the bars are shown,
+    /// press a key to see which tests are running.
     #[arg(long, global = true, env = "GRADER_PROGRESS", value_name = "auto|bar|plain|none")]
     #[arg(hide_env_values = true, hide_possible_values = true)]
     pub(crate) progress: Option<ProgressMode>,

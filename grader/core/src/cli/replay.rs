@@ -37,7 +37,8 @@ pub struct ReplayArgs {
     pub scenario: Option<Scenario>,
     /// Replay failure number N of the report [default: 1]
     ///
-    /// Failures are numbered from 1, in the order in which the report shows them.
+    /// A terminal shows these numbers in front of the failures. The numbering continues with the
+    /// tests that only repeat one of those failures.
     #[arg(long, value_name = "N", conflicts_with = "seed", allow_hyphen_values = true)]
     pub failure: Option<Count>,
     /// Seed of the run to replay (needs a test or --scenario)
@@ -49,8 +50,8 @@ pub struct ReplayArgs {
     pub seed: Option<Seed>,
     /// Fingerprint of the failed run, to compare the replay with
     ///
-    /// The fingerprint is optional, and does not change the run. The replay command that is printed
-    /// with a failure already includes it. In `3fa91c:2/50`, `3fa91c` is the fingerprint, and
+    /// The fingerprint is optional, and does not change the run. The replay command in a saved
+    /// report already includes it. In `83fa91c:2/50`, `83fa91c` is the fingerprint, and
     /// `2/50` means that 2 of the test's 50 runs failed in this way.
     ///
     /// After you edit your code, the same seed may give a different run. `grader` uses the

@@ -133,6 +133,8 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
         ]),
         examples: &[
             ("Repeat the latest failure, and show what each server did", "grader replay --log"),
+            ("Repeat the second failure of the latest report", "grader replay --failure 2"),
+            ("Find the moment at which a rare failure became likely", "grader replay --why"),
             (
                 "Draw a run of one test as a timeline in a web page",
                 "grader replay reconcile-long-logs --html run.html",
