@@ -47,7 +47,6 @@ fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed sched
      0.500 s  submit
 
    replay  [..]grader[..] replay --harness '[..]/fake-harness' --scenario 'servers 3; until 0s' --seed [..]
-           (--was identifies this failure; the other options select the run)
 
    To save this scenario as a test, add these lines to the `grader.toml` of your package or course:
      [tests."regressions/found-1"]
@@ -153,10 +152,11 @@ fn run_with_explore_reports_a_violation_as_a_failed_test() {
         .stdout_eq(str![[r#"
 fake: 3 tests, 1 run each, 1 at a time, simulated clock, seed 7
 
-  test                  runs  passed  failed  verdict
-  explore/any-scenario     1       0       1  fail
+pass  steady/first          1 run  1.50 s  20 RPCs  0.977 KiB  5 commits  3 servers
+pass  steady/second         1 run  1.50 s  20 RPCs  0.977 KiB  5 commits  3 servers
+fail  explore/any-scenario  1 run  1.50 s  20 RPCs  0.977 KiB  5 commits  3 servers
 
-passed: steady (2 tests)
+sandbox off: the submission ran with all permissions of the user who started the grader
 
 explore/any-scenario: fail
   safety violated (election safety): servers 1 and 2 lead term 3
@@ -167,11 +167,7 @@ explore/any-scenario: fail
   │ Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:
   │ 0.500 s  submit
   replay  [..]grader[..] replay --harness '[..]/fake-harness' --scenario 'servers 3; until 0s' --seed [..] --policy random:0 --sandbox off --was 000737
-          (--was identifies this failure; the other options select the run)
-  log     run the replay command with --log
-  picture run the replay command with --html run.html
 
-sandbox off: the submission ran with all permissions of the user who started the grader
 3 tests: 2 pass, 1 fail; seed 7
 3 runs (1 failed) in [..]
 

@@ -40,8 +40,8 @@ fn log_of_a_session_describes_a_failure_once_in_every_progress_mode() {
         let output = dir.grader(&words).assert().get_output().clone();
         let stdout = String::from_utf8_lossy(&output.stdout);
         assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{mode}");
-        assert_eq!(stdout.matches("broken/fails: fail in all 3 runs").count(), 1, "{stdout}");
-        assert!(stdout.contains("pass  steady/first "), "{stdout}");
+        assert_eq!(stdout.matches("two leaders in term 3").count(), 1, "{stdout}");
+        assert!(stdout.contains("\npass   steady/first "), "{stdout}");
     }
 }
 

@@ -11,28 +11,20 @@ use crate::{TestDir, read};
 fn replay_reproduces_a_failure_from_a_report() {
     let dir = TestDir::new();
     let report = dir.report("run --suite broken --count 4 --seed 1 --jobs 1", 100);
-    dir.grader("replay report.json")
-        .assert()
-        .code(0)
-        .stdout_eq(str![[r#"
+    dir.grader("replay report.json").assert().code(0).stdout_eq(str![[r#"
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 reproduced: the run failed in the same way as in the report, and has the same trace hash
 
 "#]]);
-    dir.grader("replay report.json --test TestFlaky")
-        .assert()
-        .code(0)
-        .stdout_eq(str![[r#"
+    dir.grader("replay report.json --test TestFlaky").assert().code(0).stdout_eq(str![[r#"
 broken/flaky, seed 10457487885406121580, simulated clock, from report.json
 failed: no leader after 5 s
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 reproduced: the run failed in the same way as in the report, and has the same trace hash
 
@@ -77,11 +69,11 @@ log of a failing run
 fn replay_does_not_list_a_violated_property_as_satisfied() {
     let dir = TestDir::new();
     dir.set_harness_var("FAKE_DEMAND", "yes");
-    dir.grader("replay --test broken/fails --seed 1").assert().code(100).stdout_eq(str![[r#"
+    dir.grader("replay --test broken/fails --seed 1 -v").assert().code(100).stdout_eq(str![[r#"
 broken/fails, seed 1, simulated clock
 failed: check failed (few heartbeats): two leaders in term 3
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
+0.001 s wall time, 0.001 s CPU time, 100 scheduler steps
 held: election safety
 trace hash 0000000000000007
 
@@ -135,8 +127,7 @@ fn replay_reports_when_the_result_differs_from_the_original_failure() {
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 the run now fails in a different way. The report (report.json) contains this failure: check failed: three leaders in term 3
 
@@ -148,8 +139,7 @@ the run now fails in a different way. The report (report.json) contains this fai
         .stdout_eq(str![[r#"
 steady/first, seed 16340232935066927666, simulated clock, from report.json
 passed
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 the failure was not reproduced, because the run passes now. The report (report.json) contains this failure: check failed: two leaders in term 3
 This replay has the same trace hash as the original failed run, and now passes. To be more certain, try more seeds with
@@ -165,8 +155,7 @@ this command:
 broken/fails, seed 16340232935066927666, simulated clock, from report.json
 failed: two leaders in term 3
   step: 2
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 reproduced: the run failed in the same way as in the report. However, the report has a different trace hash (0000000000000008), so the two runs are not identical. Likely reason: the submission or the toolkit has changed since the original run
 
@@ -182,8 +171,7 @@ fn replay_runs_a_given_test_and_seed_without_a_report() {
         .stdout_eq(str![[r#"
 steady/first, seed 15, simulated clock
 passed
-1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock; 0.001 s wall time, 0.001 s CPU time, 100
-scheduler steps
+1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits on the simulated clock
 trace hash 0000000000000007
 The test passed with this seed, but may still fail with other seeds. To be more certain, try more seeds with this
 command:

@@ -243,14 +243,18 @@ fn fail_fast_stops_when_a_suite_exceeds_the_total_time_limit() {
 }
 
 #[test]
-fn progress_output_shows_test_statistics_and_exceeded_time_limits() {
-    let words = "run --suite steady --count 2 --jobs 1 --suite-time-limit 2";
+fn short_report_shows_test_statistics_and_exceeded_time_limits() {
+    let words = "run --suite steady --count 2 --jobs 1 --suite-time-limit 2 --seed 1";
     let done = TestDir::new().grader(words).assert().code(100);
-    done.stderr_eq(str![[r#"
-FAIL Fixtures 101 Raft, iteration 1: the tests have taken 3.000 s in total, but the limit is 2 s
-pass  steady/first 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits
-FAIL Fixtures 101 Raft, iteration 2: the tests have taken 3.000 s in total, but the limit is 2 s
-pass  steady/second 2 of 2: median 1.500 s, 3 servers, 20 RPCs, 1000 bytes, 5 commits
+    done.stdout_eq(str![[r#"
+...
+pass  steady/first   2 runs  1.50 s  20 RPCs  0.977 KiB  5 commits  3 servers
+pass  steady/second  2 runs  1.50 s  20 RPCs  0.977 KiB  5 commits  3 servers
+...
+Fixtures 101 Raft: total time limit exceeded
+...
+  iteration 1: 3.00 s, iteration 2: 3.00 s
+...
 
 "#]]);
 }

@@ -154,7 +154,7 @@ fn verbose_and_quiet_flags_change_the_amount_of_output() {
         String::from_utf8(assert.get_output().stdout.clone()).expect("text")
     };
     let short = shown("run steady --seed 1");
-    assert!(short.contains("\npassed: steady (2 tests)\n"), "{short}");
+    assert!(short.contains("\npass  steady/first ") && !short.contains("Costs"), "{short}");
     let all = shown("run steady --seed 1 -v");
     assert!(all.contains("Costs are per run"), "{all}");
     assert_eq!(shown("run steady --seed 1 --quiet"), "2 tests: 2 pass; seed 1\n");

@@ -195,7 +195,8 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
     let output = lab.grader("run mine --seed 1", TESTS_FAILED);
     assert_contains_all(&output, &["mine/restart: fail in all 2 runs"]);
 
-    let line = format!("replay -S {}", text_between(&output, " replay -S ", " (--was identifies"));
+    let options = text_between(&output, " replay -S ", " --was ");
+    let line = format!("replay -S {options} --was {}", text_between(&output, " --was ", " "));
     let same = "This replay is identical to the original failed run";
     assert_contains_all(&lab.run(grader_path(), ".", &line, TESTS_FAILED), &[same]);
     let from_ci = line.replace("-S '/", "--config /runner/grader.toml -S '/runner/");

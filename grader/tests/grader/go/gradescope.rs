@@ -83,7 +83,7 @@ fn autograder_archive_includes_a_working_lab_for_checking_the_machine() {
     let done =
         Command::from_std(command).args(["run", "--config", "grader.toml"]).assert().success();
     let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    assert!(stdout.contains("passed: go (1 test)"), "{stdout}");
+    assert!(stdout.contains("1 test: 1 pass;"), "{stdout}");
 }
 
 #[needs(go)]

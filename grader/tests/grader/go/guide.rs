@@ -23,7 +23,6 @@ const STABLE_FAILURE_OUTPUT: &[&str] = &[
     "safety violated (",
     "at the RequestVote handler",
     "later in the same run, check failed: apply error: server ",
-    " --date 2027-01-01 ",
 ];
 
 /// Returns the part of the guide that is for students.

@@ -76,12 +76,12 @@ fn own_go_tests_run_locally_and_in_a_job_that_passes_the_submission_as_tests() {
         dir.write(&format!("mit/src/{package}/x.go"), "package x");
     }
     for (folder, selection, tests, passed) in [
-        ("flat", "", ".", "passed: part2 (1 test)"),
-        ("mit", "", ".", "passed: one-part2 (1 test), two-part2 (1 test)"),
-        ("mit", "", "src", "passed: one-part2 (1 test), two-part2 (1 test)"),
-        ("mit", "-S src/two", ".", "passed: part2 (1 test)"),
-        ("mit/src/two", "", ".", "passed: part2 (1 test)"),
-        ("lab", "--test raft-4a/initial", ".", "passed: raft-4a (1 test)"),
+        ("flat", "", ".", "pass part2/a 1 run"),
+        ("mit", "", ".", "pass two-part2/a 1 run"),
+        ("mit", "", "src", "pass two-part2/a 1 run"),
+        ("mit", "-S src/two", ".", "pass part2/a 1 run"),
+        ("mit/src/two", "", ".", "pass part2/a 1 run"),
+        ("lab", "--test raft-4a/initial", ".", "pass raft-4a/initial"),
     ] {
         assert_contains_all(&run_in(&dir, folder, false, selection, 0), &[passed]);
         let args = format!("{selection} --tests {tests}");

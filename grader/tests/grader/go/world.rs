@@ -138,7 +138,7 @@ fn synctest_falls_back_to_the_real_clock_for_old_go_timers() {
     // timers.
     if super::install::go_env("GOVERSION").as_str() < "go1.27" {
         let (output, report) = run();
-        assert!(output.contains("pass  go/stale 1 of 1 (on the real clock)"), "{output}");
+        assert!(output.contains("pass  go/stale  1 run  on the real clock"), "{output}");
         assert!(
             report.to_string().contains("only if go.mod specifies Go 1.23 or later"),
             "{output}"
@@ -177,8 +177,7 @@ fn build_error_is_reported_once_for_all_tests_of_a_lab() {
     dir.write("mine/echo/util.go", "package echo\n\nvar x = unknown\n");
     let words = "run -S mine --count 3 --html page.html --markdown page.md";
     let terminal = run_for_output(&dir, words, TESTS_FAILED);
-    // "does not build" appears twice, because the progress line also contains these words.
-    assert_eq!(terminal.matches("does not build").count(), 2, "{terminal}");
+    assert_eq!(terminal.matches("does not build").count(), 1, "{terminal}");
     assert!(terminal.contains("\n3 runs in "), "{terminal}");
     let page = read(&dir.path("page.html"));
     let page =
