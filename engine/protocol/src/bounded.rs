@@ -103,6 +103,7 @@ impl Record {
         self.warnings = cut_warnings(self.warnings);
         self.history = cut_lines(&self.history, HISTORY_LIMITS);
         self.situations.truncate(MAX_SITUATIONS);
+        self.measurements.truncate(crate::Measurement::MAX_PER_TEST);
         let reasons = self.watched.iter_mut().filter_map(|watched| watched.not_observed.as_mut());
         reasons.filter_map(NotObserved::custom_text_mut).for_each(|text| *text = cut(text));
         self
@@ -156,6 +157,14 @@ mod tests {
                 .map(|text| Warning::at("a".repeat(MAX_SUBJECT_BYTES), text))
                 .collect(),
             history: details.iter().chain(&extra_lines).cloned().collect(),
+            measurements: vec![
+                crate::Measurement {
+                    name: "a".repeat(80),
+                    value: f64::MAX,
+                    limit: f64::MAX
+                };
+                2 * crate::Measurement::MAX_PER_TEST
+            ],
             leads: [crate::Lead::ForgottenVote].into(),
             situations: vec![u32::MAX; 2 * MAX_SITUATIONS],
             failure: Some(Failure {

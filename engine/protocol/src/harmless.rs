@@ -213,6 +213,7 @@ impl Record {
             let reason = watched.not_observed.iter_mut();
             reason.filter_map(NotObserved::custom_text_mut).for_each(sanitize_in_place);
         }
+        self.measurements.iter_mut().for_each(|measured| sanitize_in_place(&mut measured.name));
         sanitize_in_place(&mut self.trace_hash);
         self
     }

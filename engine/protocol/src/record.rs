@@ -40,6 +40,22 @@ pub struct Watched {
     pub violated: bool,
 }
 
+/// A number that a test has measured, and has compared with a limit of its own.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Measurement {
+    /// The name in reports, which includes the unit, such as `RPCs in one idle second`.
+    pub name: String,
+    /// The highest value that the run has measured.
+    pub value: f64,
+    /// The highest value that the test accepts.
+    pub limit: f64,
+}
+
+impl Measurement {
+    /// Maximum number of different measurements in one test.
+    pub const MAX_PER_TEST: usize = 16;
+}
+
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observation<'a> {
@@ -166,6 +182,9 @@ pub struct Record {
     /// properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub watched: Vec<Watched>,
+    /// The numbers that the test has compared with limits of its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub measurements: Vec<Measurement>,
     /// The actions performed on the cluster, in order and with timestamps. They are only recorded
     /// in an exploration, where they are not known in advance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

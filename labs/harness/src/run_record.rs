@@ -117,6 +117,7 @@ impl FinishedRun<'_> {
         let traffic = |counter| self.context.map_or(0, |context| context.traffic(counter));
         Record {
             watched: tally.watched.iter().map(watched_property).collect(),
+            measurements: tally.measurements.clone(),
             history: tally.history.clone(),
             log_focus: tally.log_focus.clone(),
             situations: tally.situations.clone(),

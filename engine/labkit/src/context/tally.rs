@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use protocol::{Lead, LogFocus, Warning};
+use protocol::{Lead, LogFocus, Measurement, Warning};
 
 use super::{Context, State};
 
@@ -28,6 +28,8 @@ pub struct Tally {
     /// The property checks that the monitors reported, followed by the checks that the test
     /// recorded.
     pub watched: Vec<PropertyCheck>,
+    /// The numbers that the test has compared with limits of its own.
+    pub measurements: Vec<Measurement>,
     /// The actions performed on the cluster, one line each with a timestamp. A test records its
     /// actions only if they are not known before the run.
     pub history: Vec<String>,
@@ -199,6 +201,30 @@ impl Context {
     pub fn record_check(&self, check: PropertyCheck) {
         self.with_state(|state| check.merge_into(&mut state.tally.watched));
     }
+
+    /// Records a `value` that the test compares with a `limit` of its own, so that reports show
+    /// both numbers. This method does not fail the run.
+    ///
+    /// `name` should include the unit. A run keeps the highest value for each name, and at most 16
+    /// names. Numbers that are negative or not finite are ignored.
+    ///
+    /// ```
+    /// # labkit::doctest::run(|ctx| {
+    /// ctx.record_measurement("RPCs in one idle second", 20.0, 60.0);
+    /// # Ok(()) });
+    /// ```
+    pub fn record_measurement(&self, name: &'static str, value: f64, limit: f64) {
+        if ![value, limit].iter().all(|number| (0.0..f64::INFINITY).contains(number)) {
+            return;
+        }
+        self.with_state(|State { tally, .. }| {
+            match tally.measurements.iter_mut().find(|known| known.name == name) {
+                Some(known) if known.value < value => (known.value, known.limit) = (value, limit),
+                Some(_) => {}
+                None => tally.measurements.push(Measurement { name: name.into(), value, limit }),
+            }
+        });
+    }
 }
 
 #[cfg(test)]
@@ -223,6 +249,16 @@ mod tests {
             ..one_check("seen twice")
         };
         assert_eq!(ctx.tally().watched, [one_check("watched"), one_check("looked at"), merged]);
+    }
+
+    #[test]
+    fn repeated_measurement_keeps_the_highest_finite_value() {
+        let ctx = empty_context();
+        for value in [3.0, 7.0, f64::INFINITY, f64::NAN, 5.0] {
+            ctx.record_measurement("threads", value, 10.0);
+        }
+        let highest = Measurement { name: "threads".to_owned(), value: 7.0, limit: 10.0 };
+        assert_eq!(ctx.tally().measurements, [highest]);
     }
 
     #[test]
