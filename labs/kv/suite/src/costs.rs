@@ -53,6 +53,11 @@ fn latency(service: &Service) -> Result {
         let started_at = Instant::now();
         service.run_calls(CLIENT, (0..CALLS).map(|_| service.append_call("x")).collect())?;
         let mean_ms = (started_at.elapsed() / CALLS).as_secs_f64() * 1e3;
+        service.cluster.ctx().record_measurement(
+            "mean ms per call",
+            mean_ms,
+            MAX_MEAN_LATENCY.value(),
+        );
         expect::check(mean_ms <= MAX_MEAN_LATENCY.value(), || {
             format!(
                 "a client call took {mean_ms:.0} ms on average, but the limit is {} ms. Check \
@@ -108,7 +113,13 @@ fn bounded_memory(service: &Service) -> Result {
     service.run_calls(CLIENT, (0..200).map(call).collect())?;
     cluster.step(3);
     for (server, (before, after)) in before.into_iter().zip(min_stored_bytes()?).enumerate() {
-        expect::check(after.saturating_sub(before) as u64 <= MAX_STORAGE_GROWTH.count(), || {
+        let growth = after.saturating_sub(before);
+        cluster.ctx().record_measurement(
+            "growth in bytes",
+            growth as f64,
+            MAX_STORAGE_GROWTH.value(),
+        );
+        expect::check(growth as u64 <= MAX_STORAGE_GROWTH.count(), || {
             format!(
                 "the persisted state of server {server} grew from {before} to {after} bytes, \
                  although the test uses only one key and one client. Either the server takes no \
@@ -118,6 +129,9 @@ fn bounded_memory(service: &Service) -> Result {
     }
     cluster.servers().chain(cluster.clients()).try_for_each(|node| {
         let threads = cluster.instance(node).and_then(|(instance, _)| instance.threads());
+        if let Some(threads) = &threads {
+            cluster.ctx().record_measurement("threads", threads.len() as f64, MAX_THREADS.value());
+        }
         let unobserved_reason = threads
             .is_none()
             .then(|| "the servers do not report which threads they are running".to_owned());

@@ -219,14 +219,20 @@ impl TestJob<'_> {
             let is_measurable = total_usage.worked >= MIN_SPIN_CPU_USAGE;
             // Low CPU usage proves nothing if some thread was always waiting for a CPU.
             let has_slept = !is_measurable && runnable < 1.0;
-            if has_slept || total_usage.wanted < MAX_IDLE_CPU_SHARE.value() {
+            let max_share = MAX_IDLE_CPU_SHARE.value();
+            let is_idle = has_slept || total_usage.wanted < max_share;
+            if is_idle || attempt == MAX_CPU_MEASUREMENTS {
+                let share = if has_slept { total_usage.worked } else { total_usage.wanted };
+                self.ctx.record_measurement("CPU cores while idle", share, max_share);
+            }
+            if is_idle {
                 return Ok(());
             }
             if attempt == MAX_CPU_MEASUREMENTS {
                 // On a busy machine, even a worker that sleeps between polls often waits for a CPU.
                 // Busy-waiting is certain only if the processes really used too much CPU time, or
                 // if their threads hardly ever slept.
-                let is_certain = total_usage.worked >= MAX_IDLE_CPU_SHARE.value()
+                let is_certain = total_usage.worked >= max_share
                     || (is_measurable && runnable >= MIN_SPINNING_THREADS);
                 self.ctx.set_depends_on_timing(!is_certain);
                 let cpu_usage =

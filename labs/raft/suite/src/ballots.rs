@@ -52,9 +52,12 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
     let new_terms = candidacies.into_iter().map(|(_, term)| term).filter(|term| *term > old_term);
     let elections = new_terms.collect::<BTreeSet<_>>().len() as u64;
     let sent = count_requests().saturating_sub(sent_before);
+    let voters = cluster.size() as u64 - 1;
+    let max_requests = voters * MAX_REQUESTS_PER_VOTER;
+    cluster.ctx().record_measurement("requests without a reply", sent as f64, max_requests as f64);
     if let hidden @ Some(_) = safety.hidden_votes_reason() {
         cluster.ctx().record_check(PropertyCheck::unless_hidden("repeated ballots", 0, hidden));
-    } else if let Some(warning) = resend_warning(elections, sent, cluster.size() as u64 - 1) {
+    } else if let Some(warning) = resend_warning(elections, sent, voters) {
         cluster.ctx().warn(warning);
     }
 

@@ -57,6 +57,11 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     cluster.one_leader()?;
     let received = rpc_count(cluster);
     let max_rpcs = FIRST_LEADER_RPCS.count();
+    cluster.ctx().record_measurement(
+        "RPCs for the first election",
+        received as f64,
+        max_rpcs as f64,
+    );
     if !(1..=max_rpcs).contains(&received) {
         let message = format!(
             "expected the servers to need 1 to {max_rpcs} RPCs to elect the first leader, but they \
@@ -71,6 +76,7 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     thread::sleep(election_time());
     let idle = rpc_count(cluster) - received;
     let max_rpcs = IDLE_RPCS.count();
+    cluster.ctx().record_measurement("RPCs while idle", idle as f64, max_rpcs as f64);
     if idle > max_rpcs {
         return Err(too_many_rpcs(
             cluster,
@@ -166,14 +172,15 @@ fn try_once(cluster: &Cluster) -> Result<AttemptResult> {
     }
     let received = rpc_count(cluster);
     let max_rpcs = AGREEMENT_RPCS.count();
-    if received - before > max_rpcs {
+    let used = received - before;
+    cluster.ctx().record_measurement("RPCs for twelve commands", used as f64, max_rpcs as f64);
+    if used > max_rpcs {
         return Err(too_many_rpcs(
             cluster,
             &AGREEMENT_RPCS,
             format!(
                 "expected the servers to need at most {max_rpcs} RPCs to commit {COMMAND_COUNT} \
-                 commands, but they used {} RPCs",
-                received - before
+                 commands, but they used {used} RPCs"
             ),
         ));
     }
@@ -225,6 +232,7 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
     let sent = cluster.ctx().network().total_bytes() - before;
     let max_bytes =
         cluster.size() as u64 * LARGE_COMMANDS * COMMAND_SIZE as u64 + OTHER_BYTES.count();
+    cluster.ctx().record_measurement("bytes for ten commands", sent as f64, max_bytes as f64);
     if sent > max_bytes {
         return Err(FewBytes.broken(limit_exceeded(
             cluster,

@@ -57,12 +57,15 @@ fn expect_mostly_idle(cluster: &Cluster, busy_time: Duration) -> Result {
     });
     let is_measurable = not_observed.is_none();
     cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
+    let busy_percent = 100.0 * busy_time.as_secs_f64() / IDLE_DURATION.as_secs_f64();
+    if is_measurable {
+        cluster.ctx().record_measurement("busy time in %", busy_percent, MAX_BUSY_PERCENT.into());
+    }
     if is_measurable && busy_time > IDLE_DURATION * MAX_BUSY_PERCENT / 100 {
         let message = format!(
-            "the servers had nothing to do, but their threads were busy for {:.1} % of the time \
-             (the limit is {MAX_BUSY_PERCENT} %). A thread probably polls in a loop without a \
-             pause. Make idle threads sleep or block",
-            100.0 * busy_time.as_secs_f64() / IDLE_DURATION.as_secs_f64()
+            "the servers had nothing to do, but their threads were busy for {busy_percent:.1} % of \
+             the time (the limit is {MAX_BUSY_PERCENT} %). A thread probably polls in a loop \
+             without a pause. Make idle threads sleep or block"
         );
         return Err(Failure { property: Some(PROPERTY.into()), ..cluster.ctx().failure(message) });
     }

@@ -66,6 +66,8 @@ pub fn prompt_entries(cluster: &Cluster) -> Result {
     cluster.step(3);
     times.sort_unstable();
     let median = times[times.len() / 2];
+    let [median_ms, max_ms] = [median, MAX_MEDIAN_APPLY_TIME].map(|time| time.as_secs_f64() * 1e3);
+    cluster.ctx().record_measurement("median ms to apply a command", median_ms, max_ms);
     if median > MAX_MEDIAN_APPLY_TIME {
         cluster.ctx().warn(format!(
             "the leader sends new entries late. Half of the commands took {} ms or more to be \
@@ -149,6 +151,7 @@ pub fn entries_travel_once(cluster: &Cluster) -> Result {
     cluster.wait(first + STREAM_LEN, 3, None)?;
     let sent = cluster.ctx().network().total_bytes() - before;
     let needed = (cluster.size() as u64 - 1) * STREAM_LEN * ENTRY_SIZE as u64;
+    cluster.ctx().record_measurement("bytes for 50 commands", sent as f64, (2 * needed) as f64);
     if sent > 2 * needed {
         cluster.ctx().warn(format!(
             "the leader sends the same entries many times. The servers sent {sent} bytes for \
@@ -197,6 +200,7 @@ pub fn absent_follower(cluster: &Cluster) -> Result {
     cluster.step(3);
     thread::sleep(DISCONNECT_DURATION);
     let sent = cluster.ctx().network().total_bytes() - before;
+    cluster.ctx().record_measurement("bytes during the outage", sent as f64, MAX_SENT_BYTES as f64);
     if sent > MAX_SENT_BYTES {
         cluster.ctx().warn(format!(
             "the servers sent {sent} bytes while server {follower} was disconnected for {} s and \
@@ -245,6 +249,11 @@ pub fn waiting_calls(cluster: &Cluster) -> Result {
         let Some(threads) = threads.living().map(|live_threads| live_threads.len()) else {
             continue;
         };
+        cluster.ctx().record_measurement(
+            "threads per unreachable peer",
+            threads as f64 / unreachable as f64,
+            MAX_THREADS_PER_PEER as f64,
+        );
         if threads > MAX_THREADS_PER_PEER * unreachable {
             cluster.ctx().warn(format!(
                 "server {server} has {threads} threads after {} s without a reply from {}. An \

@@ -231,6 +231,7 @@ fn log_stays_bounded(cluster: &Cluster) -> Result {
         cluster.step(2);
         cluster.servers().try_for_each(|server| {
             let (bytes, max_bytes) = (cluster.stored_bytes(server), STORED_BYTES.count());
+            cluster.ctx().record_measurement("persisted bytes", bytes as f64, max_bytes as f64);
             expect::check(bytes as u64 <= max_bytes, || {
                 format!(
                     "server {server} does not discard old log entries. At index {index}, its saved \
