@@ -20,7 +20,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use self::suite::{Evidence, IterationReport, IterationTime, SuiteReport};
 pub use self::test::{
-    ComparedRun, FailureGroup, PropertyReport, Reason, SampledRun, Spread, TestReport, Warning,
+    ComparedRun, FailureGroup, MeasurementReport, PropertyReport, Reason, SampledRun, Spread,
+    TestReport, Warning,
 };
 use crate::remarks::Note;
 use crate::sandbox::Sandbox;

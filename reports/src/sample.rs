@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 use protocol::Clock;
 
+use crate::measurements::largest_limit_share;
 use crate::model::{SampledRun, Seed, Spread};
 use crate::outcome::RunOutcome;
 
@@ -59,6 +60,7 @@ struct StoredRun {
     /// Index of the run's failure group, in the order in which the groups were created.
     group: Option<usize>,
     measurements: [Option<u64>; COLUMN_COUNT],
+    limit_share: Option<f64>,
 }
 
 /// The exact minimum, maximum and sum of one metric over all runs.
@@ -90,9 +92,10 @@ impl Sample {
             }
         }
         let (iteration, seed) = (outcome.iteration, Seed(outcome.seed));
+        let limit_share = outcome.record.as_ref().and_then(largest_limit_share);
         self.runs.insert(
             hash_iteration(iteration),
-            StoredRun { iteration, seed, passed, group, measurements },
+            StoredRun { iteration, seed, passed, group, measurements, limit_share },
         );
         if self.runs.len() > SAMPLE_CAP {
             self.runs.pop_last();
@@ -142,6 +145,7 @@ impl StoredRun {
             rpcs: value(Column::Rpcs),
             bytes: value(Column::Bytes),
             commits: value(Column::Commits),
+            limit_share: self.limit_share,
         }
     }
 }

@@ -18,6 +18,7 @@ use crate::distinct::{DISTINCT_CAP, Distinct};
 use crate::groups::{Groups, shape};
 use crate::interval::Rate;
 use crate::iterations::IterationTimes;
+use crate::measurements::Measurements;
 use crate::model::{
     Evidence, Report, Seed, SubmissionInfo, SuiteReport, TestReport, Tool, Totals, Warning,
     schema_id,
@@ -310,6 +311,7 @@ struct TestTally {
     is_disturbed: bool,
     counts: Counts,
     sample: Sample,
+    measurements: Measurements,
     failures: Groups,
     properties: Properties,
     /// For each property, the number of runs that passed although they violated the property.
@@ -398,6 +400,7 @@ impl TestTally {
             let is_replacement =
                 outcome.record.as_ref().is_some_and(|record| record.is_replacement);
             self.replaced_runs += u64::from(is_replacement && failure.is_none());
+            self.measurements.add(outcome);
             self.sample.add(outcome, failure.is_none(), group);
         }
         noted
@@ -456,6 +459,7 @@ impl TestTally {
             rpcs: self.sample.counts(Column::Rpcs),
             bytes: self.sample.counts(Column::Bytes),
             commits: self.sample.counts(Column::Commits),
+            measurements: self.measurements.listed(),
             servers: self.servers,
             properties: self.properties.listed(runs),
             warnings: self.warnings.listed().into_iter().map(warning).collect(),

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use crate::fixtures::{
-    build_report, disagreement_failure, failed_run, internal_error_run, killed_run, panic_failure,
-    part2_suite, passed_run, safety_violation, session, style_report, suite_with_time_limit,
-    with_property,
+    build_report, disagreement_failure, failed_run, internal_error_run, killed_run,
+    near_limit_report, panic_failure, part2_suite, passed_run, safety_violation, session,
+    style_report, suite_with_time_limit, with_property,
 };
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Verdict};
@@ -33,6 +33,17 @@ fn failures_that_differ_only_in_numbers_are_grouped() {
     assert_eq!(failure.runs, 7);
     assert_eq!(failure.seeds.len(), 7);
     assert!(failure.message.contains("index 3,"), "told by the earliest: {}", failure.message);
+}
+
+#[test]
+fn test_report_lists_each_measurement_with_its_limit() {
+    let report = near_limit_report();
+    let [election, idle] = &report.suites[0].tests[0].measurements[..] else {
+        panic!("{report:#?}")
+    };
+    assert_eq!((&*election.name, election.limit), ("RPCs for the first election", 30.0));
+    assert_eq!((&*idle.name, idle.limit), ("RPCs while idle", 60.0));
+    assert_eq!(idle.values, Spread { min: 20.0, median: 24.0, max: 58.0 });
 }
 
 #[test]

@@ -119,6 +119,10 @@ pub struct TestReport {
     pub bytes: Option<Spread<u64>>,
     /// Number of log entries committed per run.
     pub commits: Option<Spread<u64>>,
+    /// The numbers that the test compares with limits of its own, sorted by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, schemars(length(max = protocol::Measurement::MAX_PER_TEST)))]
+    pub measurements: Vec<MeasurementReport>,
     /// Number of servers in the test's cluster, or 0 if the test has no cluster.
     pub servers: u32,
     /// The results for the properties that were checked continuously during the runs.
@@ -271,6 +275,18 @@ pub struct Spread<T> {
     pub median: T,
     /// The maximum value over all runs.
     pub max: T,
+}
+
+/// A number that a test compares with a limit of its own.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct MeasurementReport {
+    /// Name of the number, which includes its unit, for example `RPCs while idle`.
+    pub name: String,
+    /// The highest value per run, over the runs that have measured the number.
+    pub values: Spread<f64>,
+    /// The highest value that the test accepts. Some tests only warn about a higher value.
+    pub limit: f64,
 }
 
 /// The results of a test's runs for one property that must hold at all times.
@@ -497,4 +513,8 @@ pub struct SampledRun {
     pub(crate) bytes: Option<u64>,
     /// Number of log entries committed during the run.
     pub(crate) commits: Option<u64>,
+    /// The largest fraction that the run has used of a limit in the test's `measurements`. Absent
+    /// if the run has no such measurement.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) limit_share: Option<f64>,
 }
