@@ -3,9 +3,10 @@
   const all = (selector, within = document) => [...within.querySelectorAll(selector)];
   const isLapse = (item) => item.dataset.lapse !== undefined;
   const items = all("details.entry");
+  const lapses = items.filter(isLapse);
+  if (lapses.length <= 3) lapses.forEach((item) => { item.open = true; });
   listItems(items, {
     words: (item) => item.querySelector("summary").textContent,
-    isGood: (item) => !isLapse(item),
     isBad: isLapse,
     onShown: () => {
       for (const row of all("tr[data-item]"))

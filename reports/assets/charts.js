@@ -12,7 +12,6 @@ const drawCharts = (test, runs) => {
     const { title, limit, scale } = figures[box.dataset.figure];
     const values = runs[box.dataset.figure].map((value) => (value === null ? null : value * scale));
     const most = values.reduce((most, value) => Math.max(most, value ?? 0), 0);
-    if (most === 0) { box.hidden = true; continue; }
     const x = runs.iteration.map((iteration) => iteration + 1);
     const pick = (wanted) => values.map((value, i) => (runs.passed[i] === wanted ? value : null));
     const reach = limit === undefined || limit === null ? null : limit * scale;
@@ -61,7 +60,7 @@ const drawCharts = (test, runs) => {
     };
     const chart = new uPlot(
       {
-        title,
+        title: reach === null ? title : `${title}, limit ${spaced(Number(reach.toFixed(1)))}`,
         width: width(),
         height: 190,
         scales: {
@@ -100,11 +99,6 @@ const drawCharts = (test, runs) => {
       data,
       box,
     );
-    if (reach !== null && !isNear) {
-      const note = document.createElement("p");
-      note.textContent = `The test's limit (${spaced(reach)}) is too high to show in this chart.`;
-      box.append(note);
-    }
     new ResizeObserver(() => chart.setSize({ width: width(), height: 190 })).observe(box);
     onTheme.push(() => chart.redraw(false));
   }

@@ -11,6 +11,12 @@ const spaced = (number) => number.toLocaleString("en").replaceAll(",", " ");
 // Says something to who does not see the page.
 const say = (text) => { document.getElementById("said").textContent = text; };
 
+// The `behavior` of a scroll to the target of a link. The style sheet does not ask for smooth
+// scrolling. The browser's own scroll to the URL's fragment would then outlast the page's scroll,
+// and would end where the target was before the timelines were mounted.
+const linkScrolling = () =>
+  matchMedia("(prefers-reduced-motion: reduce)").matches ? "instant" : "smooth";
+
 // Whoever draws is called when the colours have changed.
 const onTheme = [];
 

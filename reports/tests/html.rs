@@ -1,5 +1,5 @@
 //! Tests the HTML reports with an HTML parser. The tests that need a real browser are in
-//! `browser.rs`.
+//! `browser/`.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -72,7 +72,7 @@ fn html_report_shows_the_failure_before_the_seed_and_the_notes() {
     let mut report = flaky_report();
     report.notes.push(crate::fixtures::raw_note("a note on the sandbox"));
     let text = visible_text(&render(&report));
-    let (before, after) = text.split_once("Details of the failure").unwrap();
+    let (before, after) = text.split_once("index out of bounds").unwrap();
     for fact in [&*report.started.to_string(), "a note on the sandbox"] {
         assert!(!before.contains(fact) && after.contains(fact), "{fact} in {text}");
     }
@@ -104,18 +104,18 @@ fn attribute_values(page: &str, css: &str, name: &str) -> Vec<String> {
 }
 
 #[test]
-fn html_report_shows_failed_tests_first_and_expanded() {
+fn html_report_shows_failed_tests_first_and_starts_with_a_panic() {
     let page = render(&flaky_report());
-    let failed = ["part2/consensus-without-quorum", "part2/reconcile-long-logs"];
+    let failed = ["part2/reconcile-long-logs", "part2/consensus-without-quorum"];
     let tests = attribute_values(&page, "details.test", "data-test");
     assert_eq!(tests, [&failed[..], &["part2/consensus-no-failure"]].concat());
     assert_eq!(attribute_values(&page, "details.test[open]", "data-test"), failed);
     let links = attribute_values(&page, "nav a", "href");
     assert_eq!(links, failed.map(|id| format!("#{id}")));
-    // The most frequent failure of each test is expanded, and the events that led to the failure
-    // are visible.
+    // The first failure of each test is expanded, and has one command.
     let first = "details.failure[open] > .inside > pre.led";
-    assert_eq!(attribute_values(&page, "details.failure[open]", "data-failure"), ["1", "1"]);
+    assert_eq!(attribute_values(&page, "details.failure[open]", "data-kind"), ["panic", "killed"]);
+    assert_eq!(attribute_values(&page, "details.failure[open] .again", "class").len(), 2);
     assert_eq!(attribute_values(&page, first, "tabindex").len(), 1, "one was killed");
 }
 
@@ -126,6 +126,11 @@ fn html_report_limits_the_number_of_expanded_and_linked_failures() {
     let failing = suite.tests[1].clone();
     suite.tests =
         (0..40).map(|i| TestReport { id: format!("part2/{i}"), ..failing.clone() }).collect();
+    let same_failure = render(&report);
+    assert_eq!(attribute_values(&same_failure, "details.test[open]", "id"), ["part2/0"]);
+    for test in &mut report.suites[0].tests {
+        test.failures[0].location = Some(test.id.clone());
+    }
     let page = render(&report);
     assert_eq!(attribute_values(&page, "details.test", "id").len(), 40);
     assert_eq!(attribute_values(&page, "details.test[open]", "id").len(), 10);

@@ -1,5 +1,5 @@
 //! Integration tests of the report formats. The tests share one binary, so that they are linked
-//! only once. Tests that need a browser or an external parser are in `browser.rs` and `readers.rs`.
+//! only once. Tests that need a browser or an external parser are in `browser/` and `readers.rs`.
 
 mod audit;
 mod audits;

@@ -226,7 +226,6 @@ fn timeline_round_trips_through_a_file() {
     let timeline = Timeline::from_trace(&sample_trace(5));
     fs::write(&file, timeline.to_bytes()).unwrap();
     assert_eq!(Timeline::read(&file).unwrap(), timeline);
-    assert_eq!(Payload::read(&file).unwrap(), Payload::from_timeline(&timeline));
 }
 
 #[test]

@@ -77,18 +77,22 @@ const eventsInRow = (events, isKept, row) => {
     .filter((name) => events[name] !== undefined)
     .map((name) => [name, indices.map((i) => events[name][i])]);
   const server = indices.map((i) => (events.server[i] < 0 ? -1 : row));
-  return { ...events, ...Object.fromEntries(columns), after_us, server };
+  return { ...events, ...Object.fromEntries(columns), after_us, server, stored_index: indices };
 };
 
 // Sets `is_related` on the calls that mention one of `subjects` and are closest to the failure.
 // If threads share rows, also arranges the calls so that no two overlap. With `isBrief`, only the
 // calls that mention a subject remain, in a few rows. `selection` then says what was omitted.
+// The calls and events of `citations` always remain.
 // oxlint-disable-next-line no-unused-vars -- The page joins this file with mount.js.
-const arrangeCalls = (raw, subjects, isBrief) => {
-  if (!raw.has_actors) return raw;
+const arrangeCalls = (raw, subjects, isBrief, citations) => {
+  const calls = (raw.operations ?? []).map((call, stored_index) => ({ ...call, stored_index }));
+  if (!raw.has_actors) return { ...raw, operations: calls };
+  const citedCalls = new Set(citations.map(({ operation }) => operation));
+  const citedEvents = new Set(citations.map(({ event }) => event));
   const mentions = (text) => subjectsIn(text).some((subject) => subjects.includes(subject));
-  const isAboutFailure = (call) => call.is_blamed || mentions(callText(raw, call));
-  const calls = (raw.operations ?? []).map((call) => ({ ...call }));
+  const isAboutFailure = (call) =>
+    call.is_blamed || citedCalls.has(call.stored_index) || mentions(callText(raw, call));
   const isFiltered = isBrief && subjects.length > 0;
   const wanted = byRelevance(raw, isFiltered ? calls.filter(isAboutFailure) : calls);
   for (const call of wanted.filter(isAboutFailure).slice(0, MAX_RELATED_CALLS))
@@ -100,7 +104,7 @@ const arrangeCalls = (raw, subjects, isBrief) => {
   const rows = intoRows(inOrder, Infinity);
   const { kind, text, texts } = raw.events;
   const isKept = (i) => !isFiltered || kind[i] !== Kind.other || texts[text[i]].startsWith("✗")
-    || mentions(texts[text[i]]);
+    || mentions(texts[text[i]]) || citedEvents.has(i);
   const selection = { total: calls.length, wanted: wanted.length, shown: shown.length };
   return {
     ...raw,

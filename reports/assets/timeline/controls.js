@@ -58,15 +58,16 @@ const levels = () => {
   return el("label", {}, "Minimum log level", select);
 };
 
-const finder = () => {
+const timelineSearch = (onInput) => {
   const find = el("input", {
     type: "search",
-    placeholder: "Search events",
+    placeholder: "Find events: server 1, 0.25 s, vote",
     autocomplete: "off",
     spellcheck: false,
   });
   find.dataset.find = "";
-  find.setAttribute("aria-label", "Find events by their text");
+  find.setAttribute("aria-label", "Find events by their server, time or text");
+  find.addEventListener("input", () => onInput(find.value));
   return find;
 };
 
@@ -84,17 +85,16 @@ const timelineFilter = (line, filter, onChange) => {
     checks("Show", TOPICS.map(({ name, isOn }, i) => check("topic", i, isOn, name))),
     checks(line.raw.has_actors ? "Rows" : "Servers and clients", servers),
     checks("Log topics", logTopics.map((name, i) => check("logTopic", i, true, name))),
-    el("div", {}, levels(), check("lost", "", false, "only lost messages"), finder()),
+    el("div", {}, levels(), check("lost", "", false, "only lost messages")),
   );
   const show = (hidden, what, isShown) => (isShown ? hidden.delete(what) : hidden.add(what));
   box.addEventListener("input", ({ target }) => {
-    const { topic, server, logTopic, level, lost, find } = target.dataset;
+    const { topic, server, logTopic, level, lost } = target.dataset;
     if (topic !== undefined) filter.topics[topic] = target.checked;
     if (server !== undefined) show(filter.hiddenServers, Number(server), target.checked);
     if (logTopic !== undefined) show(filter.hiddenLogTopics, logTopics[logTopic], target.checked);
     if (level !== undefined) filter.level = Number(target.value);
     if (lost !== undefined) filter.onlyLost = target.checked;
-    if (find !== undefined) filter.words = target.value;
     onChange();
   });
   return box;
@@ -117,7 +117,8 @@ const timelineKey = () =>
       textContent:
         "A solid arrow is a request, and a dotted arrow is a reply. A dashed arrow that ends in " +
         "a cross is a message that did not arrive. ▼ means that the server accepts a command. ▲ " +
-        "means that the server applies a command. ▮ is a log message from the submission.",
+        "means that the server applies a command. ▮ is a log message from the submission. A pink " +
+        "ring marks an event that the failure cites.",
     }),
     el("p", {
       textContent:
@@ -142,8 +143,8 @@ const timelineKey = () =>
     }),
     el("p", {
       textContent:
-        "With a mouse, point at the timeline to see the Raft logs at that time. Drag to scroll. " +
-        "Hold Ctrl and turn the wheel to zoom. On a touch screen, use one finger to point, and " +
-        "two fingers to scroll and zoom.",
+        "With a mouse, point at the timeline to see the Raft logs at that time, and click to " +
+        "keep the cursor there. Drag to scroll. Hold Ctrl and turn the wheel to zoom. On a touch " +
+        "screen, use one finger to point, and two fingers to scroll and zoom.",
     }),
   );

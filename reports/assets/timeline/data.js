@@ -94,11 +94,14 @@ const asSequence = (raw) => {
     windows: raw.risk.windows.map((bounds) => bounds.map(place)),
   };
   const moments = { roles, absences, network, operations, risk };
-  return { ...raw, start_us: 0, end_us: end, ...moments, events, real };
+  return { ...raw, start_us: 0, end_us: end, ...moments, events, real, place };
 };
 
+// Matches the text of an action that the test performs on one server.
+const ACTION = /^(start|crash|stop|connect|disconnect) (\d+)$/;
+
 class Timeline {
-  constructor(stored, filter) {
+  constructor(stored, filter, citations = []) {
     const raw = stored.is_sequence ? asSequence(stored) : stored;
     const { events } = raw;
     this.real = raw.real ?? ((us) => us);
@@ -140,9 +143,15 @@ class Timeline {
     this.topics = events.topics;
     this.topic = events.topic;
     this.steps = [];
-    for (let i = 0; i < count; i += 1) if (this.kind[i] === Kind.step) this.steps.push(i);
-    // The event that the reader has chosen.
+    for (let i = 0; i < count; i += 1) {
+      if (this.kind[i] === Kind.step) this.steps.push(i);
+      const server = this.kind[i] === Kind.driven ? this.words(i).match(ACTION)?.[2] : undefined;
+      if (server < this.lanes) this.server[i] = server;
+    }
+    this.cited = citations.map((citation) => ({ ...citation, ...this.locate(citation) }));
+    // The index of the selected event, or else the selected citation that has no event.
     this.selected = null;
+    this.selectedMark = null;
     this.seen = new Uint8Array(count);
     this.sift(filter);
   }
@@ -162,33 +171,54 @@ class Timeline {
     return `${(this.real(us) / 1e6).toFixed(digits)} s`;
   }
 
-  // Returns the times that the failure cites, in ascending order. A time is cited as `at 1.25 s`,
-  // or at the start of a line of the failure's history.
+  // Returns the verb if event `i` is an action of the test on one server, such as `crash`.
+  action(i) { return this.kind[i] === Kind.driven ? this.words(i).match(ACTION)?.[1] : undefined; }
+
+  // Returns the text of an event, as it follows the name of the event's lane.
+  description(i) {
+    const verb = this.server[i] < 0 ? undefined : this.action(i);
+    const special = { crash: "crashes", connect: "is connected", disconnect: "is disconnected" };
+    return verb === undefined ? this.words(i) : special[verb] ?? `${verb}s`;
+  }
+
+  locateEvent(event) { return { moment: this.at[event], lane: this.server[event], event }; }
+
+  // Returns where a citation is drawn. The indices of a citation refer to the stored timeline.
+  locate({ at_us, event, operation }) {
+    const index = this.raw.events.stored_index?.indexOf(event) ?? event;
+    if (index >= 0) return this.locateEvent(index);
+    const call = this.operations.find((it) => it.stored_index === (operation ?? -1));
+    const moment = this.raw.place?.(at_us) ?? at_us;
+    return { moment, lane: call?.lane ?? -1, event: undefined, call };
+  }
+
+  // Returns the times that the failure states, in ascending order.
   citedTimes() {
     if (this.raw.is_sequence) return [];
-    const matches = (this.raw.failure ?? []).join("\n").matchAll(/(?:^ *|\bat )(\d+\.\d+) s\b/gm);
-    // The text rounds times, so a cited time may be slightly after the end of the run.
-    const times = [...matches].map(([, seconds]) => Math.round(seconds * 1e6))
-      .filter((us) => this.start <= us && us <= this.end + 1000);
-    return times.map((us) => Math.min(us, this.end)).sort((a, b) => a - b);
+    return this.cited.filter((it) => it.isTimed).map((it) => it.moment).sort((a, b) => a - b);
   }
 
   isLost(i) { return this.fate[i] >= Fate.lost && this.fate[i] <= Fate.tooLate; }
 
   // Settles which events are seen.
   sift({ topics, hiddenServers, hiddenLogTopics, level, onlyLost, words }) {
-    const wanted = words.trim().toLowerCase();
+    const query = parseQuery(words);
     const isOn = new Uint8Array(24).fill(1);
     TOPICS.forEach((topic, i) =>
       topic.kinds.forEach((kind) => {
-        isOn[kind] = topics[i] ? 1 : 0;
+        // A search for a time also finds the kinds of events that are switched off.
+        isOn[kind] = topics[i] || query?.hasTime ? 1 : 0;
       }),
     );
     for (let kind = Kind.logError + level + 1; kind <= Kind.logTrace; kind += 1) isOn[kind] = 0;
-    const hasWords =
-      wanted === "" ? null : this.texts.map((text) => text.toLowerCase().includes(wanted));
+    const isFound = (lane, text, moment) => {
+      const laneName = lane < 0 ? "" : this.laneName(lane).toLowerCase();
+      return query.matches(laneName, text.toLowerCase(), this.real(moment));
+    };
     for (const operation of this.operations) {
-      operation.isShown = operation.is_blamed || operation.text.toLowerCase().includes(wanted);
+      const { lane, text, from_us: from, until, is_blamed: isBlamed } = operation;
+      operation.isShown =
+        isBlamed || query === null || [from, until].some((moment) => isFound(lane, text, moment));
     }
     const isHidden = this.topics.map((name) => hiddenLogTopics.has(name));
     for (let i = 0; i < this.count; i += 1) {
@@ -196,9 +226,10 @@ class Timeline {
         && !hiddenServers.has(this.server[i]) && !hiddenServers.has(this.peer[i])
         && !isHidden[this.topic[i]]
         && (!onlyLost || this.fate[i] === Fate.none ? 1 : this.isLost(i))
-        && (hasWords === null || hasWords[this.text[i]]) ? 1 : 0;
+        && (query === null || isFound(this.server[i], this.description(i), this.at[i])) ? 1 : 0;
     }
     if (!this.seen[this.selected]) this.selected = null;
+    this.isSearched = query !== null;
   }
 
   // The first event at or after a moment.
@@ -212,13 +243,16 @@ class Timeline {
     return low;
   }
 
+  // The first event after a moment. Times are whole numbers.
+  firstAfter(moment) { return this.firstAt(Math.floor(moment) + 1); }
+
   // Indices of what may be seen between two moments: messages may have begun before.
-  range(from, to) { return [this.firstAt(from - this.longest), this.firstAt(to + 1e-9)]; }
+  range(from, to) { return [this.firstAt(from - this.longest), this.firstAfter(to)]; }
 
   // How many events that are seen lie between two moments.
   visible(from, to) {
     let visible = 0;
-    for (let [i, end] = [this.firstAt(from), this.firstAt(to + 1e-9)]; i < end; i += 1)
+    for (let [i, end] = [this.firstAt(from), this.firstAfter(to)]; i < end; i += 1)
       visible += this.seen[i];
     return visible;
   }

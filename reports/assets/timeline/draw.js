@@ -12,6 +12,8 @@ const CROWDED = 0.25;
 // Pixels between two arrows from one server to another, and between two steps with words.
 const ARROW_GAP = 4;
 const STEP_GAP = 70;
+// A crash may last only microseconds, but is drawn at least this many pixels wide.
+const MIN_CRASH_WIDTH = 3;
 
 const layout = (line, width) => {
   const hasNetwork = line.raw.network.length > 0;
@@ -76,9 +78,9 @@ class Painter {
   }
 
   // A span of time as pixels, cut to the window; none when it is out of sight.
-  span(from, to) {
+  span(from, to, minWidth = 0) {
     const left = Math.max(GUTTER, this.x(from));
-    const right = Math.min(this.place.width, this.x(to));
+    const right = Math.min(this.place.width, Math.max(this.x(to), this.x(from) + minWidth));
     return right > left ? [left, right - left] : null;
   }
 
@@ -104,6 +106,7 @@ class Painter {
     paintOperations(this);
     paintRisk(this);
     this.ending();
+    paintCitations(this);
     this.steps();
     this.axis();
     this.write();
@@ -169,7 +172,7 @@ class Painter {
   absences() {
     const { ctx, place } = this;
     for (const { server, from_us: from, to_us: to, why } of this.line.raw.absences) {
-      const drawn = this.span(from, to);
+      const drawn = this.span(from, to, why === "crashed" ? MIN_CRASH_WIDTH : 0);
       if (drawn === null) continue;
       const [x, width] = drawn;
       const y = place.y(server) - LANE / 2 + 2;
@@ -179,7 +182,7 @@ class Painter {
         this.label(why, x + 4, place.y(server), width - 6);
         continue;
       }
-      ctx.globalAlpha = why === "crashed" ? 0.35 : 0.15;
+      ctx.globalAlpha = why !== "crashed" ? 0.15 : width < 2 * MIN_CRASH_WIDTH ? 1 : 0.35;
       ctx.fillStyle = ink("away");
       ctx.fillRect(x, y, width, LANE - 4);
       ctx.globalAlpha = 1;
@@ -564,6 +567,11 @@ const paintOverview = (ctx, line, view, width, height) => {
   if (line.raw.failure !== null) {
     ctx.fillStyle = ink("fail");
     ctx.fillRect(x(line.end) - 3, 0, 3, height);
+  }
+  ctx.fillStyle = ink("cited");
+  for (const { moment, lane: row } of line.cited) {
+    const left = Math.max(0, Math.min(width - 5, x(moment) - 2));
+    ctx.fillRect(left, Math.max(0, row) * lane, 5, row < 0 ? height : lane);
   }
   const [left, right] = [x(view.from), x(view.to)];
   ctx.fillStyle = ink("ink");

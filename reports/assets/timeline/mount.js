@@ -1,15 +1,18 @@
 // Puts a timeline into an element, with its controls. Below it, one of the other runs of the same
-// test can be shown: each has a name, a seed and a payload.
+// test can be shown: each has a name, a seed and a payload. `links` are the citations in the text
+// of the failure. The element has its final height when the returned promise is fulfilled.
 //
 // For tests and tools, the element gets a property `timeline`: window() and show(from_us, to_us),
-// visible(), select(i), selected(), cursor(), logs(), draws(), settled().
-const mountTimeline = async (box, base64, name = "this run", others = [], isBrief = true) => {
-  box.textContent = "Drawing the timeline …";
+// visible(), select(i), showCitation(citation), selected(), cursor(), logs(), draws(), settled().
+const mountTimeline = async (box, options, isBrief = true) => {
+  const { name = "this run", others, links } = options;
+  const citations = links.map(readCitation);
   const filter = newFilter();
-  const stored = await unpack(base64);
+  const stored = await unpack(box.dataset.payload);
   const subjects = failureSubjects(stored);
-  const load = (raw) => new Timeline(arrangeCalls(raw, subjects, isBrief), filter);
-  const line = load(stored);
+  const load = (raw, cited = []) =>
+    new Timeline(arrangeCalls(raw, subjects, isBrief, cited), filter, cited);
+  const line = load(stored, citations);
   const view = new View(line);
 
   // Drawing, once a frame at most. A cursor that moves leaves the pictures as they are.
@@ -58,7 +61,7 @@ const mountTimeline = async (box, base64, name = "this run", others = [], isBrie
     const textContent = isBrief ? "Show all calls" : "Show fewer calls";
     const toggle = el("button", { type: "button", className: "tl-calls", textContent });
     toggle.addEventListener("click", async () => {
-      await mountTimeline(box, base64, name, others, !isBrief);
+      await mountTimeline(box, options, !isBrief);
       box.querySelector(".tl-calls").focus();
     });
     bar.append(toggle);
@@ -68,11 +71,19 @@ const mountTimeline = async (box, base64, name = "this run", others = [], isBrie
     const name = event.target.closest("button")?.dataset.do;
     if (name) first.move(name);
   });
-  const filters = timelineFilter(line, filter, () => {
+  const sift = () => {
     panels.forEach((panel) => panel.line.sift(filter));
     redraw();
+  };
+  const search = timelineSearch((words) => {
+    filter.words = words;
+    panels.forEach((panel) => { panel.list.box.open = true; });
+    sift();
   });
-  box.replaceChildren(bar, pictures, logs, timelineKey(), filters, lists);
+  const tools = el("div", { className: "tl-tools" }, search, lists);
+  tools.append(timelineFilter(line, filter, sift), timelineKey());
+  box.replaceChildren(bar, pictures, logs, tools);
+  first.fit();
 
   new ResizeObserver(redraw).observe(box);
   onTheme.push(redraw);
@@ -81,6 +92,11 @@ const mountTimeline = async (box, base64, name = "this run", others = [], isBrie
     show: (from, to) => { view.set(from, to); redraw(); },
     visible: () => line.visible(view.from, view.to),
     select: (i) => first.select(i),
+    showCitation: (citation) => {
+      first.selectMark(line.locate(citation));
+      first.picture.focus({ preventScroll: true });
+      first.top.scrollIntoView({ block: "nearest", behavior: linkScrolling() });
+    },
     selected: () => line.selected,
     cursor: () => view.cursor,
     logs: () => first.logCanvas.getAttribute("aria-label"),

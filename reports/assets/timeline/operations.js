@@ -34,8 +34,5 @@ const operationWords = ({ line, place, view }, moment, y) => {
   const found = line.operations.findLast((it) => it.isShown
     && Math.abs(place.y(it.lane) - y) <= 10
     && it.from_us - reach <= moment && moment <= it.until + reach);
-  if (found === undefined) return null;
-  const end = found.to_us === null ? "outcome unknown" : line.when(found.to_us);
-  const what = lanePrefix(line, found.lane) + found.text;
-  return { when: `${line.when(found.from_us)} – ${end}`, what };
+  return found === undefined ? null : callWords(line, found);
 };

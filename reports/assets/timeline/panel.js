@@ -36,40 +36,42 @@ const KEYS = {
   p: "previous",
 };
 
-// What buttons and keys do.
-const movesOf = (line, view, select) => {
+// Returns the actions of the buttons and keys.
+const movesOf = (panel) => {
+  const { line, view } = panel;
   const part = (fraction) => (view.to - view.from) * fraction;
-  // The chosen event, unless the cursor has left it.
-  const chosen = () => (line.at[line.selected] === view.cursor ? line.selected : null);
+  const step = (from, direction) => panel.select(line.next(panel.chosen ?? from, direction));
+  const deselect = () => Object.assign(line, { selected: null, selectedMark: null });
   return {
     in: () => view.zoom(0.5, view.cursor),
     out: () => view.zoom(2, view.cursor),
     left: () => view.pan(-part(0.25)),
     right: () => view.pan(part(0.25)),
     whole: () => view.whole(),
-    failure: () => view.toFailure(),
-    end: () => view.leadUpTo(line.end),
-    next: () => select(line.next(chosen() ?? line.firstAt(view.cursor) - 1, 1)),
-    previous: () => select(line.next(chosen() ?? line.firstAt(view.cursor), -1)),
+    failure: () => { deselect(); view.toFailure(); },
+    end: () => { deselect(); view.leadUpTo(line.end); },
+    // Without a chosen event, both directions start with an event at the cursor.
+    next: () => step(line.firstAt(view.cursor) - 1, 1),
+    previous: () => step(line.firstAfter(view.cursor), -1),
   };
 };
 
 class Panel {
   // `redraw` asks for all panels to be drawn, `follow` only for their cursors.
   constructor(line, view, name, title, { redraw, follow }) {
-    Object.assign(this, { line, view, redraw, follow, width: 0, told: null, toldAt: null });
+    Object.assign(this, { line, view, redraw, follow, width: 0, told: null, hovered: null });
     this.canvas = el("canvas");
     this.overview = el("canvas", { className: "tl-overview" });
     this.cursor = el("div", { className: "tl-cursor" });
     this.picture = pictureOf(name, this.canvas, this.cursor, this.overview);
     this.painter = new Painter(this.canvas.getContext("2d"), line, view);
-    this.detail = el("p", { className: "tl-detail" });
+    this.detail = el("p", { className: "tl-detail", tabIndex: 0 });
     this.detail.setAttribute("aria-live", "polite");
     const about = el("p", { className: "tl-story", textContent: title });
     this.top = el("div", {}, about, this.picture, this.detail);
     this.list = new EventList(line, view, name, (i) => this.select(i));
     this.logs = el("div", {}, ...this.logParts(name));
-    this.moves = movesOf(line, view, (i) => this.select(i));
+    this.moves = movesOf(this);
     this.listen();
   }
 
@@ -80,13 +82,18 @@ class Panel {
     this.logCanvas.setAttribute("role", "img");
     this.logCanvas.setAttribute("aria-label", `Raft logs of the servers in ${name}`);
     this.logPainter = new LogPainter(this.logCanvas.getContext("2d"), this.line);
-    return [`Raft logs of the servers in ${name}, at the time of the cursor:`, this.logCanvas];
+    return ["Raft logs at the cursor:", this.logCanvas];
   }
 
   remove() { for (const part of [this.top, this.logs, this.list.box]) part.remove(); }
 
   // After the end of a run nothing changes any more.
   get moment() { return Math.min(this.view.cursor, this.line.end); }
+
+  // The selected event, unless the cursor has left it.
+  get chosen() {
+    return this.line.at[this.line.selected] === this.view.cursor ? this.line.selected : null;
+  }
 
   fit() {
     const width = Math.max(200, Math.floor(this.picture.clientWidth));
@@ -108,7 +115,7 @@ class Panel {
     cursor.style.height = `${place.top + place.lanes - BAND}px`;
     cursor.style.left = `${painter.x(view.cursor)}px`;
     this.logPainter?.paint(this.moment, width);
-    if (this.toldAt !== view.cursor || !(this.told !== null || this.operation)) this.tell(null);
+    this.tell();
   }
 
   // What is not needed for each frame.
@@ -117,27 +124,37 @@ class Panel {
     this.logCanvas?.setAttribute("aria-label", this.logPainter.words(this.moment));
   }
 
-  // Says what an event is, or what could be done.
-  tell(i, operation = null) {
-    const { line, view, painter } = this;
-    [this.told, this.toldAt, this.operation] = [i, view.cursor, operation];
-    const hint = painter.isDense
-      ? "There are too many events to draw separately. Zoom in to see each event."
-      : "Point at an event to see its details.";
-    const { when, what } = operation
-      ?? (i === null ? { when: line.when(view.cursor), what: hint } : eventWords(line, i));
+  // Describes the hovered event or operation, or else the selection at the cursor.
+  tell() {
+    const { line, view, painter, chosen } = this;
+    const { moment, call } = line.selectedMark ?? {};
+    const hint = painter.isDense ? "Zoom in to see each event." : "";
+    const { when, what } = this.hovered
+      ?? (chosen === null ? null : eventWords(line, chosen))
+      ?? (call && moment === view.cursor ? callWords(line, call) : null)
+      ?? { when: line.when(view.cursor), what: hint };
+    // A screen reader reads the text again whenever it is replaced.
+    if (this.told === `${when} ${what}`) return;
+    this.told = `${when} ${what}`;
     this.detail.replaceChildren(el("b", { textContent: when }), ...prose(` ${what}`));
   }
 
-  select(i) {
-    if (i === null) return;
-    this.line.selected = i;
-    this.view.goTo(this.line.at[i]);
-    this.tell(i);
+  select(i) { if (i !== null) this.selectMark(this.line.locateEvent(i)); }
+
+  // Selects a place that `Timeline.locate` has returned, and moves the cursor there.
+  selectMark(mark) {
+    this.line.selected = mark.event ?? null;
+    this.line.selectedMark = mark.event === undefined ? mark : null;
+    this.hovered = null;
+    this.view.goTo(mark.moment);
     this.redraw();
   }
 
-  move(name) { this.moves[name](); this.redraw(); }
+  move(name) {
+    this.hovered = null;
+    this.moves[name]();
+    this.redraw();
+  }
 
   listen() {
     const { canvas, picture, painter, view, redraw } = this;
@@ -159,17 +176,26 @@ class Panel {
     followPointers(canvas, view, {
       moment,
       redraw,
-      choose: (event, reach) => this.select(near(event, reach)),
-      point: (event, reach) => {
+      choose: (event, reach) => {
         view.point(moment(event));
+        this.select(near(event, reach));
+        this.follow();
+      },
+      point: (event, reach) => {
+        if (event.pointerType === "touch") view.point(moment(event));
+        else view.preview(moment(event));
         const y = event.clientY - canvas.getBoundingClientRect().top;
-        this.tell(near(event, reach), operationWords(painter, moment(event), y));
+        const i = near(event, reach);
+        this.hovered = operationWords(painter, moment(event), y)
+          ?? (i === null ? null : eventWords(this.line, i));
         this.follow();
       },
     });
     canvas.addEventListener("pointerleave", (event) => {
-      // Whoever has chosen an event reads about it.
-      if (event.pointerType === "mouse") this.select(this.line.selected);
+      if (event.pointerType === "touch") return;
+      this.hovered = null;
+      view.point(view.anchor);
+      this.follow();
     });
     followJumps(this.overview, view, redraw);
   }

@@ -31,6 +31,12 @@ class View {
 
   // Moves the cursor, which never leaves the window nor the runs.
   point(moment) {
+    this.preview(moment);
+    this.anchor = this.cursor;
+  }
+
+  // Moves the cursor while the mouse hovers. The cursor returns to `anchor` when the mouse leaves.
+  preview(moment) {
     this.cursor = Math.min(Math.max(moment, this.from, this.start), this.to, this.end);
   }
 
@@ -73,7 +79,7 @@ class View {
   // Shows the events before `end`: enough to see something, and at least those since `since`.
   leadUpTo(end, since = end) {
     const { line } = this;
-    let [i, seen] = [line.firstAt(end + 1e-9), 0];
+    let [i, seen] = [line.firstAfter(end), 0];
     while (i > 0 && seen < this.enough && end - line.at[i - 1] < LONGEST_US) {
       i -= 1;
       seen += line.seen[i];

@@ -11,7 +11,13 @@ const eventWords = (line, i) => {
   const server = line.server[i];
   const hasLane = server >= 0 && (line.servers > 0 || line.raw.has_actors);
   const who = hasLane ? lanePrefix(line, server) : "";
-  return { when: seconds(line.real(line.at[i])), what: `${who}${line.words(i)}` };
+  return { when: seconds(line.real(line.at[i])), what: `${who}${line.description(i)}` };
+};
+
+const callWords = (line, call) => {
+  const end = call.to_us === null ? "outcome unknown" : line.when(call.to_us);
+  const what = lanePrefix(line, call.lane) + call.text;
+  return { when: `${line.when(call.from_us)} – ${end}`, what };
 };
 
 // The state of a server at a moment.

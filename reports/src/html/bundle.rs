@@ -32,6 +32,8 @@ pub(super) const RUN_ASSETS: Assets = Assets {
         include_str!("../../assets/timeline/draw.js"),
         include_str!("../../assets/timeline/operations.js"),
         include_str!("../../assets/timeline/risk.js"),
+        include_str!("../../assets/timeline/citations.js"),
+        include_str!("../../assets/timeline/search.js"),
         include_str!("../../assets/timeline/logs.js"),
         include_str!("../../assets/timeline/view.js"),
         include_str!("../../assets/timeline/controls.js"),
@@ -40,6 +42,7 @@ pub(super) const RUN_ASSETS: Assets = Assets {
         include_str!("../../assets/timeline/panel.js"),
         include_str!("../../assets/timeline/mount.js"),
         include_str!("../../assets/charts.js"),
+        include_str!("../../assets/runs.js"),
         include_str!("../../assets/page.js"),
     ],
 };
@@ -63,7 +66,9 @@ pub(super) const CLASS_ASSETS: Assets = Assets {
         include_str!("../../assets/payload.js"),
         include_str!("../../assets/theme.js"),
         include_str!("../../assets/copy.js"),
+        include_str!("../../assets/items.js"),
         include_str!("../../assets/answers.js"),
+        include_str!("../../assets/class.js"),
     ],
 };
 

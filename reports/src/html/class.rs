@@ -63,6 +63,7 @@ struct SubmissionGroup {
 #[derive(Serialize)]
 struct ScoreRow {
     submission: Link,
+    status: String,
     numbers: Vec<String>,
 }
 
@@ -228,6 +229,7 @@ fn status_counts(rows: &[Row]) -> Vec<VerdictCount> {
     used_badges
         .map(|(status, verdict)| VerdictCount {
             text: format!("{} {}", count(rows_with(status)), verdict.word),
+            status: status.to_string(),
             verdict,
         })
         .collect()
@@ -313,6 +315,6 @@ impl ScoreRow {
         let statuses = [row.status].into_iter().chain(row.provisional);
         let statuses = statuses.filter(|status| *status != Status::Graded);
         let note = statuses.map(|status| status.to_string()).collect::<Vec<_>>().join(", ");
-        Self { submission: links.row_link(row, &note), numbers }
+        Self { submission: links.row_link(row, &note), status: row.status.to_string(), numbers }
     }
 }

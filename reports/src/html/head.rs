@@ -43,7 +43,7 @@ pub(super) struct FailedTest {
     /// Full ID of the test, which is also the ID of the test's HTML element.
     pub(super) id: String,
     pub(super) verdict: Badge,
-    /// The title of the test's first listed failure.
+    /// The kind and the location of the test's first failure.
     pub(super) why: Option<String>,
 }
 
@@ -96,6 +96,9 @@ impl Badge {
 #[derive(Debug, Serialize)]
 pub(super) struct VerdictCount {
     pub(super) text: String,
+    /// The value of the attribute `data-status` of the counted items. A click on the count shows
+    /// only those items.
+    pub(super) status: String,
     pub(super) verdict: Badge,
 }
 

@@ -9,6 +9,9 @@
 //! | module | contents |
 //! | --- | --- |
 //! | `view` | converts a report to the text that the templates display |
+//! | `failure` | converts one failure to the text that the templates display |
+//! | `citations` | links the events that a failure cites to its timeline |
+//! | `costs` | the measurements of a test, each beside its limit |
 //! | [`audit`] | the page for an audit of the test suites |
 //! | [`class`] | the instructors' overview page for a class |
 //! | [`student`] | the page for one submission of a class, with its student and its points |
@@ -25,7 +28,10 @@
 
 pub mod audit;
 mod bundle;
+mod citations;
 pub mod class;
+mod costs;
+mod failure;
 mod head;
 mod rate;
 mod runs;
@@ -45,6 +51,7 @@ use crate::plain_text::sanitize_line;
 use crate::timeline::Timeline;
 use crate::timeline::file::Payload;
 use bundle::Bundle;
+use citations::LinkedText;
 use timelines::Timelines;
 use view::ReportView;
 
@@ -93,12 +100,12 @@ pub struct Run<'a> {
 #[derive(Serialize)]
 struct RunPage<'a> {
     title: String,
-    outcome: String,
     passed: bool,
     replay: String,
     /// The labelled lines at the start of the story, such as the step, as `(label, text)`.
     context: Vec<(&'a str, &'a str)>,
-    details: &'a [String],
+    /// The outcome and the rest of the story.
+    text: LinkedText,
     payload: &'a str,
     bundle: Bundle,
 }
@@ -130,16 +137,15 @@ fn render_report_page(page: ReportView<'_>, report: &Report) -> String {
 /// Renders an HTML page with the timeline and the outcome of a single run.
 pub fn run(run: &Run<'_>, timeline: &Timeline) -> String {
     let payload = Payload::from_timeline(timeline);
-    let story = view::sanitize_lines(run.story, view::MAX_DETAIL_LINES);
+    let story = failure::sanitize_lines(run.story, failure::MAX_DETAIL_LINES);
     let labelled_lines = story.iter().map_while(|line| line.split_once(": "));
     let context: Vec<_> =
         labelled_lines.take_while(|(label, _)| CONTEXT_LABELS.contains(label)).collect();
     let page = RunPage {
         title: sanitize_line(run.title),
-        outcome: sanitize_line(run.outcome),
         passed: run.passed,
         replay: crate::terminal::text::plain(run.replay),
-        details: &story[context.len()..],
+        text: LinkedText::new(&sanitize_line(run.outcome), &story[context.len()..], Some(timeline)),
         context,
         payload: payload.as_str(),
         bundle: Bundle::from_assets(&bundle::RUN_ASSETS),

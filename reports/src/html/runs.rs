@@ -10,7 +10,8 @@ use flate2::write::GzEncoder;
 use protocol::Limits;
 use serde::Serialize;
 
-use super::strip::is_slow;
+use super::costs::is_near_limit;
+use super::failure::failure_order;
 use crate::model::{Report, SampledRun, Seed, TestReport};
 
 /// The measurements of a test's runs in columnar form. Each vector has one entry per run.
@@ -21,8 +22,8 @@ struct RunColumns<'a> {
     iteration: Vec<u64>,
     seed: Vec<Seed>,
     passed: Vec<u8>,
-    slow: Vec<u8>,
-    /// For each run, the zero-based index of its failure in the test's list of failures.
+    near_limit: Vec<u8>,
+    /// For each run, the zero-based position of its failure among those that the page shows.
     failure: Vec<Option<usize>>,
     virtual_s: Vec<Option<f64>>,
     rpcs: Vec<Option<u64>>,
@@ -40,15 +41,28 @@ pub(super) fn encode_runs(report: &Report) -> String {
     BASE64_STANDARD.encode(compressed)
 }
 
+/// Returns the names of the columns that are worth a chart. A single run needs no chart.
+pub(super) fn charted_columns(test: &TestReport) -> Vec<&'static str> {
+    let runs = &test.sampled_runs;
+    let columns = [
+        ("virtual_s", runs.iter().any(|run| run.virtual_s > Some(0.0))),
+        ("rpcs", runs.iter().any(|run| run.rpcs > Some(0))),
+        ("bytes", runs.iter().any(|run| run.bytes > Some(0))),
+    ];
+    let charted = columns.into_iter().filter(|(_, has_values)| *has_values && runs.len() > 1);
+    charted.map(|(name, _)| name).collect()
+}
+
 fn run_columns(test: &TestReport) -> RunColumns<'_> {
+    let order = failure_order(test);
     RunColumns {
         id: &test.id,
         limits: &test.limits,
         iteration: column(test, |run| run.iteration),
         seed: column(test, |run| run.seed),
         passed: column(test, |run| run.passed.into()),
-        slow: column(test, |run| is_slow(run, test).into()),
-        failure: column(test, |run| run.failure),
+        near_limit: column(test, |run| is_near_limit(run, test).into()),
+        failure: column(test, |run| order.iter().position(|index| Some(*index) == run.failure)),
         virtual_s: column(test, |run| run.virtual_s),
         rpcs: column(test, |run| run.rpcs),
         bytes: column(test, |run| run.bytes),

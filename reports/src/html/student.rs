@@ -4,9 +4,10 @@
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
+use super::failure::sanitize_lines;
 use super::head::{Badge, Header, Remark};
 use super::timelines::Timelines;
-use super::view::{ReportView, sanitize_lines};
+use super::view::ReportView;
 use super::{render_report_page, render_template};
 use crate::class::Status;
 use crate::model::Report;

@@ -9,6 +9,7 @@ use thiserror::Error;
 
 use crate::model::Report;
 use crate::stored::ReadError;
+use crate::timeline::Timeline;
 use crate::timeline::file::Payload;
 
 /// Maximum total size of the timelines in one page, in bytes.
@@ -16,7 +17,14 @@ const MAX_TOTAL_BYTES: usize = 4 << 20;
 
 /// The loaded timelines of a report, keyed by file path.
 #[derive(Clone, Debug, Default)]
-pub struct Timelines(BTreeMap<String, Result<Payload, NoTimeline>>);
+pub struct Timelines(BTreeMap<String, Result<LoadedTimeline, NoTimeline>>);
+
+/// A timeline, and its encoding for the page.
+#[derive(Clone, Debug)]
+pub(super) struct LoadedTimeline {
+    pub(super) timeline: Timeline,
+    pub(super) payload: Payload,
+}
 
 /// The reason why a timeline cannot be shown on the page.
 #[derive(Clone, Debug, Error)]
@@ -25,15 +33,9 @@ pub(super) enum NoTimeline {
     NotRead,
     #[error("{0}")]
     Unreadable(Arc<ReadError>),
-    #[error(
-        "the timeline would make this page too large. To see the timeline, add `--html FILE` to \
-         the replay command"
-    )]
+    #[error("the page would be too large. To draw the run, add `--html FILE` to its command")]
     NoRoom,
-    #[error(
-        "a report has timelines for only a few failures. To see this timeline, add `--html FILE` \
-         to the replay command"
-    )]
+    #[error("a report has only a few timelines. To draw the run, add `--html FILE` to its command")]
     NotSaved,
 }
 
@@ -55,19 +57,23 @@ impl Timelines {
 
     /// Returns the timeline that was loaded from `file`, or the reason why it is unavailable.
     /// Returns `None` if `file` is `None`.
-    pub(super) fn get(&self, file: Option<&String>) -> Option<Result<&Payload, &NoTimeline>> {
+    pub(super) fn get(
+        &self,
+        file: Option<&String>,
+    ) -> Option<Result<&LoadedTimeline, &NoTimeline>> {
         Some(self.0.get(file?).map_or(Err(&NoTimeline::NotRead), Result::as_ref))
     }
 }
 
-fn read_timeline(file: &str, remaining_bytes: &mut usize) -> Result<Payload, NoTimeline> {
-    let payload = Payload::read(Path::new(file));
-    let payload = payload.map_err(|error| NoTimeline::Unreadable(Arc::new(error)))?;
+fn read_timeline(file: &str, remaining_bytes: &mut usize) -> Result<LoadedTimeline, NoTimeline> {
+    let timeline = Timeline::read(Path::new(file));
+    let timeline = timeline.map_err(|error| NoTimeline::Unreadable(Arc::new(error)))?;
+    let payload = Payload::from_timeline(&timeline);
     let bytes = payload.as_str().len();
     match remaining_bytes.checked_sub(bytes) {
         Some(rest) => {
             *remaining_bytes = rest;
-            Ok(payload)
+            Ok(LoadedTimeline { timeline, payload })
         }
         None => Err(NoTimeline::NoRoom),
     }

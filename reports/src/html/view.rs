@@ -1,30 +1,28 @@
 //! Converts a report to the data that the HTML templates display. All numbers and sentences are
 //! formatted here, and the templates only lay them out.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use protocol::{Clock, FailureKind};
 
+use super::costs::{CostRow, NEAR_LIMIT_SHARE, cost_rows, median_costs};
+use super::failure::{
+    ComparedRunView, FailureView, MAX_DETAIL_LINES, failure_order, sanitize_lines,
+};
 use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
 use super::session;
-use super::strip::{RunStrip, SLOW_THRESHOLD};
-use super::timelines::{NoTimeline, Timelines};
-use crate::groups::OUTPUT_LINES;
-use crate::model::{
-    Evidence, FailureGroup, PropertyReport, Reason, Report, SuiteReport, TestReport, Warning,
-};
+use super::strip::RunStrip;
+use super::timelines::Timelines;
+use crate::groups::Key;
+use crate::model::{Evidence, PropertyReport, Reason, Report, SuiteReport, TestReport, Warning};
 use crate::plain_text::{describe_session_failures, sanitize_line};
-use crate::terminal::text::plain;
 use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs};
 use crate::unbuilt::Unbuilt;
-use crate::units::{Scaled, bytes, count, duration, percent, plural};
-use crate::verdict::TestVerdict;
-use crate::{replay, views};
-
-/// Maximum number of lines of a failure's details that are shown. The limit is needed because a
-/// report that another program wrote may contain any number of lines.
-pub(super) const MAX_DETAIL_LINES: usize = 400;
+use crate::units::{count, duration, percent, plural};
+use crate::verdict::{NOT_RUN, TestVerdict};
 
 /// Maximum number of tests that are expanded when the page loads. With more, individual tests would
 /// be hard to find.
@@ -48,8 +46,8 @@ pub(super) struct ReportView<'a> {
     failed: Vec<TestView<'a>>,
     /// The suites, each with its tests that are not already listed in `failed`.
     suites: Vec<SuiteView<'a>>,
-    /// The percentage of a limit above which a run is shown as slow, formatted for the legend.
-    slow: String,
+    /// The percentage of a limit above which a run is near that limit, for the legend.
+    near_limit: String,
     written: Footer,
 }
 
@@ -91,11 +89,24 @@ struct TestView<'a> {
     /// Text with the points that the test has earned or deducted, if the session awards points.
     score: Option<String>,
     verdict: Badge,
+    /// The key of the header's count that includes the test.
+    status: &'static str,
+    /// The kind and the location of the test's first failure.
+    cause: Option<String>,
+    /// Identifies the first failure. Tests that fail in the same way have equal keys.
+    #[serde(skip)]
+    cause_key: Option<Key>,
+    #[serde(skip)]
+    has_panic: bool,
     /// The test's result as text, for example `47 of 50 runs passed`.
     outcome: String,
     rate: Option<RateView>,
     servers: u32,
+    /// The median time and RPCs, which the test's row shows even while it is folded.
+    median_costs: String,
     costs: Vec<CostRow>,
+    /// The metrics that get a chart, as the names of their columns in `runs`.
+    charts: Vec<&'static str>,
     strip: Option<RunStrip>,
     /// A text alternative for the row of run bars (`strip`), for screen readers.
     strip_words: String,
@@ -107,63 +118,11 @@ struct TestView<'a> {
     passed_run: Option<ComparedRunView<'a>>,
 }
 
-/// A row of a test's cost table: the minimum, median, maximum and limit of one metric.
-#[derive(Debug, Serialize)]
-struct CostRow {
-    name: &'static str,
-    min: String,
-    median: String,
-    max: String,
-    limit: Option<String>,
-}
-
 #[derive(Debug, Serialize)]
 struct PropertyRow {
     name: String,
     standing: String,
     words: String,
-}
-
-#[derive(Debug, Serialize)]
-struct FailureView<'a> {
-    number: usize,
-    title: String,
-    often: String,
-    message: String,
-    /// The code that the student should look at.
-    hint: Option<String>,
-    step: Option<String>,
-    location: Option<String>,
-    /// The heading above the failure's `details`.
-    heading: &'static str,
-    details: Vec<String>,
-    /// Whether `details` quotes source code, so that its backticks must be shown as they are.
-    quotes_source: bool,
-    output: String,
-    seeds: Vec<String>,
-    log: Option<String>,
-    folder: Option<String>,
-    replay: String,
-    /// Further commands that help to debug the failure, each after the heading that explains it.
-    commands: Vec<(&'static str, String)>,
-    /// The encoded timeline of the failed run, which the page's scripts draw.
-    timeline: Option<&'a str>,
-    /// Explains why no timeline is shown. This is set if the failure's timeline file could not be
-    /// loaded, or if the session saved timelines only for other failures.
-    no_timeline: Option<String>,
-    /// Another run with the same failure, whose timeline the page can show for comparison.
-    other_run: Option<ComparedRunView<'a>>,
-}
-
-#[derive(Debug, Serialize)]
-struct ComparedRunView<'a> {
-    seed: String,
-    timeline: &'a str,
-}
-
-/// Returns the first `max_lines` lines, each sanitized and shortened for display.
-pub(super) fn sanitize_lines(lines: &[String], max_lines: usize) -> Vec<String> {
-    lines.iter().take(max_lines).map(|line| sanitize_line(line)).collect()
 }
 
 impl<'a> ReportView<'a> {
@@ -175,9 +134,10 @@ impl<'a> ReportView<'a> {
         let mut failed: Vec<TestView<'_>> = tests.collect();
         let order = report.tests_in_failure_order();
         failed.sort_by_cached_key(|view| {
-            order.iter().position(|(_, test)| sanitize_line(&test.id) == view.name)
+            let position = order.iter().position(|(_, test)| sanitize_line(&test.id) == view.name);
+            (!view.has_panic, position)
         });
-        failed.iter_mut().take(MAX_EXPANDED_TESTS).for_each(|test| test.is_open = true);
+        expand_distinct_failures(&mut failed);
         let unbuilt: Vec<_> = report.unbuilt().iter().map(unbuilt_lab).collect();
         let unbuilt_links = unbuilt.iter().map(|lab| FailedTest {
             id: lab.id.clone(),
@@ -203,10 +163,17 @@ impl<'a> ReportView<'a> {
             unbuilt,
             failed,
             suites,
-            slow: percent(SLOW_THRESHOLD),
+            near_limit: percent(NEAR_LIMIT_SHARE),
             written: Footer::new(&report.tool, &report.schema),
         }
     }
+}
+
+/// Expands the first test of each distinct failure, so that the page does not repeat a failure.
+fn expand_distinct_failures(tests: &mut [TestView<'_>]) {
+    let mut seen = BTreeSet::new();
+    let distinct = tests.iter_mut().filter(|test| seen.insert(test.cause_key.clone()));
+    distinct.take(MAX_EXPANDED_TESTS).for_each(|test| test.is_open = true);
 }
 
 fn unbuilt_lab(lab: &Unbuilt<'_>) -> UnbuiltLab {
@@ -232,11 +199,7 @@ fn is_listed_first(test: &TestReport) -> bool {
 }
 
 fn failed_test_link(test: &TestView<'_>) -> FailedTest {
-    FailedTest {
-        id: test.id.clone(),
-        verdict: test.verdict,
-        why: test.failures.first().map(|failure| failure.title.clone()),
-    }
+    FailedTest { id: test.id.clone(), verdict: test.verdict, why: test.cause.clone() }
 }
 
 /// Summarizes the report's verdicts in one line, for example
@@ -274,7 +237,11 @@ fn verdict_badge(test_verdict: TestVerdict) -> Badge {
 
 fn verdict_count((tests, test_verdict, word): (u64, TestVerdict, &'static str)) -> VerdictCount {
     let verdict = Badge { word, ..verdict_badge(test_verdict) };
-    VerdictCount { text: format!("{} {}", count(tests), verdict.word), verdict }
+    VerdictCount {
+        text: format!("{} {}", count(tests), verdict.word),
+        status: word.to_owned(),
+        verdict,
+    }
 }
 
 fn suite_view<'a>(
@@ -294,11 +261,6 @@ fn suite_view<'a>(
     });
     let passed = suite.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
     let tests = plural(suite.tests.len() as u64, "test");
-    let above = match suite.tests.iter().filter(|test| is_listed_first(test)).count() {
-        0 => String::new(),
-        1 => ", 1 test is listed at the top of the page".to_owned(),
-        number => format!(", {number} tests are listed at the top of the page"),
-    };
     SuiteView {
         id: sanitize_line(&suite.id),
         title: sanitize_line(&suite.title),
@@ -308,7 +270,7 @@ fn suite_view<'a>(
         summary: if suite.is_absent() {
             format!("the submission does not implement this suite ({tests})")
         } else {
-            format!("{passed} of {tests} passed{above}")
+            format!("{passed} of {tests} passed")
         },
         slow,
         tests: suite
@@ -326,13 +288,10 @@ fn test_view<'a>(
     timelines: &'a Timelines,
 ) -> TestView<'a> {
     let is_simulated = suite.clock.unwrap_or(report.clock) == Clock::Sim;
-    let has_trace = views::has_trace(report, suite, test);
-    let to_view = |(i, group)| FailureView {
-        commands: debugging_commands(group, test, has_trace),
-        ..failure_view(i + 1, group, test, timelines)
-    };
-    let strip = RunStrip::from_test(test);
-    let failures = test.failures.iter().filter(|_| !test.is_unbuilt()).enumerate();
+    let order = if test.is_unbuilt() { Vec::new() } else { failure_order(test) };
+    let groups: Vec<_> = order.into_iter().map(|index| &test.failures[index]).collect();
+    let failures: Vec<_> =
+        groups.iter().map(|group| FailureView::new(group, test, timelines)).collect();
     let is_first = is_listed_first(test);
     TestView {
         id: sanitize_line(&test.id),
@@ -344,15 +303,21 @@ fn test_view<'a>(
         points: test.worth().to_string(),
         score: test.describe_score(),
         verdict: Badge { word: test.words(), ..verdict_badge(test.verdict) },
+        status: if test.is_not_run() { NOT_RUN } else { test.verdict.words() },
+        cause: failures.first().map(FailureView::cause),
+        cause_key: groups.first().map(|group| Key::of(&group.as_failure())),
+        has_panic: groups.iter().any(|group| group.kind == FailureKind::Panic),
         outcome: outcome_text(test, suite.evidence),
         rate: test.measured_rate().map(RateView::from),
         servers: test.servers,
+        median_costs: median_costs(test),
         costs: cost_rows(test, is_simulated),
+        charts: super::runs::charted_columns(test),
         strip_words: strip_alt_text(test),
-        strip,
+        strip: RunStrip::from_test(test),
         properties: test.properties.iter().map(property_row).collect(),
         warnings: test.warnings.iter().map(warning_text).collect(),
-        failures: failures.map(to_view).collect(),
+        failures,
         unlisted: (test.unlisted_failures > 0).then(|| {
             let runs = plural(test.unlisted_failures, "run");
             format!(
@@ -360,16 +325,8 @@ fn test_view<'a>(
                  different failures."
             )
         }),
-        passed_run: compared_run_view(test.passed_run.as_ref(), timelines),
+        passed_run: ComparedRunView::new(test.passed_run.as_ref(), timelines),
     }
-}
-
-fn compared_run_view<'a>(
-    run: Option<&crate::model::ComparedRun>,
-    timelines: &'a Timelines,
-) -> Option<ComparedRunView<'a>> {
-    let payload = timelines.get(run?.timeline.as_ref())?.ok()?;
-    Some(ComparedRunView { seed: run?.seed.to_string(), timeline: payload.as_str() })
 }
 
 fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
@@ -404,34 +361,6 @@ fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
     let second_opinion =
         test.describe_second_opinion().map_or_default(|sentence| format!(". {sentence}"));
     format!("{result}{clock}{missing}{errors}{warnings}{second_opinion}")
-}
-
-fn cost_rows(test: &TestReport, is_simulated: bool) -> Vec<CostRow> {
-    let time = if is_simulated { "simulated time" } else { "time" };
-    let limits = &test.limits;
-    let costs = [
-        (time, test.virtual_s.map(Scaled::durations), limits.time_s.map(duration)),
-        ("RPCs", test.rpcs.map(Scaled::counts), limits.rpcs.map(count)),
-        ("bytes", test.bytes.map(Scaled::bytes), limits.bytes.map(bytes)),
-        ("commits", test.commits.map(Scaled::counts), None),
-        ("wall time", test.wall_s.map(Scaled::durations), None),
-        ("CPU time", test.cpu_s.map(Scaled::durations), None),
-    ];
-    let costs = costs.into_iter();
-    costs
-        .filter_map(|(name, scaled, limit)| scaled.map(|scaled| cost_row(name, &scaled, limit)))
-        .collect()
-}
-
-fn cost_row(name: &'static str, scaled: &Scaled, limit: Option<String>) -> CostRow {
-    let with_unit = |number: &String| format!("{number} {}", scaled.unit).trim_end().to_owned();
-    CostRow {
-        name,
-        min: with_unit(&scaled.min),
-        median: with_unit(&scaled.median),
-        max: with_unit(&scaled.max),
-        limit,
-    }
 }
 
 fn strip_alt_text(test: &TestReport) -> String {
@@ -469,70 +398,4 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
 fn warning_text(Warning { message, runs, replay, .. }: &Warning) -> String {
     let replay = replay.as_ref().map_or_default(|command| format!("; replay: {command}"));
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
-}
-
-/// Returns the commands that help to debug `failure`, each with a heading. The terminal report
-/// recommends the same commands. The plain replay command is not included.
-fn debugging_commands(
-    failure: &FailureGroup,
-    test: &TestReport,
-    has_trace: bool,
-) -> Vec<(&'static str, String)> {
-    let with_options = |options: &str| plain(&format!("{} {options}", failure.replay));
-    let has_trace = has_trace && !failure.replay.is_empty();
-    let log =
-        has_trace.then(|| ("Show the events of this run", with_options(&failure.log_options())));
-    let why = (has_trace && views::is_rare(test, failure))
-        .then(|| ("Find the moment at which the failure became likely", with_options("--why")));
-    let shrink = replay::shrink_command(&failure.replay)
-        .map(|command| ("Find a smaller scenario with this failure", plain(&command)));
-    [log, why, shrink].into_iter().flatten().collect()
-}
-
-fn failure_view<'a>(
-    number: usize,
-    group: &'a FailureGroup,
-    test: &TestReport,
-    timelines: &'a Timelines,
-) -> FailureView<'a> {
-    let total_runs = if group.kind.says_nothing() { test.errors } else { test.runs };
-    let (timeline, no_timeline) = match timelines.get(group.timeline.as_ref()) {
-        Some(Ok(payload)) => (Some(payload.as_str()), None),
-        Some(Err(reason)) => (None, Some(sanitize_line(&reason.to_string()))),
-        None if group.trace_hash.is_some() && !timelines.is_empty() => {
-            (None, Some(NoTimeline::NotSaved.to_string()))
-        }
-        None => (None, None),
-    };
-    let omitted = group.details.len().saturating_sub(MAX_DETAIL_LINES);
-    let mut details = sanitize_lines(&group.details, MAX_DETAIL_LINES);
-    if omitted > 0 {
-        details.push(format!("… {}", plural(omitted as u64, "more line")));
-    }
-    let explanation = group.explanation();
-    FailureView {
-        number,
-        title: sanitize_line(&group.title()),
-        often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
-        message: sanitize_line(&explanation.facts),
-        hint: explanation.hint.map(|hint| sanitize_line(&hint.to_string())),
-        step: group.step.as_deref().map(sanitize_line),
-        location: group.location.as_deref().map(sanitize_line),
-        heading: if group.kind == FailureKind::Style {
-            "Findings"
-        } else {
-            "Details of the failure"
-        },
-        details,
-        quotes_source: group.kind == FailureKind::Style,
-        output: sanitize_lines(&group.output, OUTPUT_LINES).join("\n"),
-        seeds: group.seeds.iter().map(ToString::to_string).collect(),
-        log: group.log.as_deref().map(sanitize_line),
-        folder: group.folder.as_deref().map(sanitize_line),
-        replay: plain(&group.replay),
-        commands: Vec::new(),
-        timeline,
-        no_timeline,
-        other_run: compared_run_view(group.other_run.as_ref(), timelines),
-    }
 }

@@ -34,15 +34,6 @@ impl Payload {
     pub fn from_timeline(timeline: &Timeline) -> Self {
         Self(BASE64_STANDARD.encode(to_gzipped_json(timeline)))
     }
-
-    /// Reads the timeline file at `path`, and encodes it for embedding in an HTML page.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the file cannot be read or does not contain a valid timeline.
-    pub fn read(path: &Path) -> Result<Self, ReadError> {
-        Timeline::read(path).map(|timeline| Self::from_timeline(&timeline))
-    }
 }
 
 impl Timeline {

@@ -30,18 +30,27 @@ pub struct Appearance {
     pub height: u32,
     /// Whether the system prefers a dark colour scheme.
     pub dark: bool,
+    /// Whether the page may scroll smoothly. A smooth scroll still moves the page for a frame after
+    /// it is cancelled, so a later click could miss its element.
+    pub has_motion: bool,
 }
 
 impl Appearance {
     /// A laptop screen with a light colour scheme.
-    pub const LAPTOP: Self = Self { width: 1280, height: 900, dark: false };
+    pub const LAPTOP: Self = Self { width: 1280, height: 900, dark: false, has_motion: false };
     /// A small phone screen with a light colour scheme.
-    pub const PHONE: Self = Self { width: 360, height: 740, dark: false };
+    pub const PHONE: Self = Self { width: 360, height: 740, dark: false, has_motion: false };
 
     /// Returns this appearance with a dark colour scheme.
     #[must_use]
     pub const fn dark(self) -> Self {
         Self { dark: true, ..self }
+    }
+
+    /// Returns this appearance with smooth scrolling.
+    #[must_use]
+    pub const fn with_motion(self) -> Self {
+        Self { has_motion: true, ..self }
     }
 }
 
@@ -104,7 +113,24 @@ impl Page {
     /// Reloads the page with JavaScript disabled.
     pub fn reload_without_scripts(&self) {
         self.send_devtools_command("Emulation.setScriptExecutionDisabled", json!({"value": true}));
+        self.reload();
+    }
+
+    /// Reloads the page.
+    pub fn reload(&self) {
         self.post("/refresh", json!({}));
+    }
+
+    /// Loads the page afresh, with `fragment` after the `#` of its URL.
+    pub fn load_with_fragment(&self, fragment: &str) {
+        self.post("/url", json!({"url": "about:blank"}));
+        self.post("/url", json!({"url": format!("{}#{fragment}", self.file_url)}));
+    }
+
+    /// Navigates to an empty page, and then presses the browser's Back button.
+    pub fn leave_and_go_back(&self) {
+        self.post("/url", json!({"url": "about:blank"}));
+        self.post("/back", json!({}));
     }
 
     /// Clicks the link `selector`, reads the text of the target page, and navigates back. Returns
@@ -120,19 +146,17 @@ impl Page {
         target_text
     }
 
-    /// Sets the window size and the colour scheme.
-    ///
-    /// Also asks the page for reduced motion. A smooth scroll still moves the page for a frame
-    /// after it is cancelled, so a click could miss its element.
+    /// Sets the window size, the colour scheme and the preference for motion.
     pub fn dress(&self, appearance: Appearance) {
-        let Appearance { width, height, dark } = appearance;
+        let Appearance { width, height, dark, has_motion } = appearance;
         let metrics =
             json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
         self.send_devtools_command("Emulation.setDeviceMetricsOverride", metrics);
         let scheme = if dark { "dark" } else { "light" };
+        let motion = if has_motion { "no-preference" } else { "reduce" };
         let media = json!({"features": [
             {"name": "prefers-color-scheme", "value": scheme},
-            {"name": "prefers-reduced-motion", "value": "reduce"},
+            {"name": "prefers-reduced-motion", "value": motion},
         ]});
         self.send_devtools_command("Emulation.setEmulatedMedia", media);
     }
@@ -210,6 +234,13 @@ impl Page {
         };
         let actions: Vec<Value> = keys.chars().flat_map(key_events).collect();
         self.perform_actions(json!({"type": "key", "id": "keys", "actions": actions}));
+    }
+
+    /// Moves the mouse to the centre of the first element that matches `selector`.
+    pub fn hover(&self, selector: &str) {
+        let origin = self.scroll_into_view(selector).to_json();
+        let actions = [json!({"type": "pointerMove", "origin": origin, "x": 0, "y": 0})];
+        self.perform_actions(json!({"type": "pointer", "id": "mouse", "actions": actions}));
     }
 
     /// Drags an element from its centre by `offset` pixels. The mouse moves in small steps, as with

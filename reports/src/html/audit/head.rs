@@ -67,13 +67,13 @@ fn status_counts(audit: &Audit) -> Vec<VerdictCount> {
     });
     let variants = VARIANT_STATUSES.map(|status| {
         let total = audit.variants.iter().filter(|variant| variant.status == status).count();
-        let verdict = variant::status_badge(status);
-        (total, format!("variant: {}", verdict.word), verdict)
+        (total, variant::status_label(status), variant::status_badge(status))
     });
     let nonzero_totals = bugs.into_iter().chain(variants).filter(|(total, ..)| *total > 0);
     nonzero_totals
         .map(|(total, label, verdict)| VerdictCount {
             text: format!("{} {label}", count(total as u64)),
+            status: label,
             verdict,
         })
         .collect()

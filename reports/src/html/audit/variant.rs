@@ -13,6 +13,7 @@ pub(super) struct VariantView {
     id: String,
     name: String,
     verdict: Badge,
+    status: String,
     is_lapse: bool,
     title: String,
     /// The number of runs and of internal errors, as text.
@@ -43,6 +44,11 @@ pub(super) fn status_badge(status: VariantStatus) -> Badge {
     }
 }
 
+/// Returns the words with which the page's header counts the variants that have `status`.
+pub(super) fn status_label(status: VariantStatus) -> String {
+    format!("variant: {}", status_badge(status).word)
+}
+
 impl VariantView {
     pub(super) fn from_variant(variant: &Variant, audit: &Audit) -> Self {
         let about = &variant.about;
@@ -52,6 +58,7 @@ impl VariantView {
             id: sanitize_line(&format!("variant-{}/{}", about.lab, about.name)),
             name: sanitize_line(&about.name),
             verdict: status_badge(variant.status),
+            status: status_label(variant.status),
             is_lapse: variant.status != VariantStatus::LeftAlone,
             title: sanitize_line(&about.title),
             outcome: outcome_text(variant),
