@@ -40,7 +40,7 @@ const paintCitations = (painter) => {
     if (line.action(event) !== "crash") return;
     const y = place.y(lane) + 19;
     const room = ctx.measureText("crash").width;
-    const left = Math.max(GUTTER, Math.min(x - room / 2, place.width - room));
+    const left = x + 8 + room < place.width ? x + 8 : x - 8 - room;
     painter.labels.unshift({ text: "crash", x: left, y, room, color: ctx.fillStyle });
   };
   for (const mark of line.cited) pin(mark, false);

@@ -1,4 +1,4 @@
-// The search for events. A query may contain a server, a time and words, as in `server 1 0.25 vote`.
+// The search for events. A query may contain a server, a time and words: `server 1 0.25 vote`.
 const QUERY_LANE = /\b(?:server|client) \d+\b/;
 const QUERY_TIME = /(?<![\w.])(?:\d+\.(\d+)(?: ?s)?|\d+ ?s)(?![\w.])/;
 

@@ -26,26 +26,24 @@ pub(super) struct Segment {
     target: Option<Target>,
 }
 
-/// The message and the details of a failure, with each line split into segments.
-#[derive(Debug, Serialize)]
-pub(super) struct LinkedText {
-    message: Vec<Segment>,
-    details: Vec<Vec<Segment>>,
-}
+/// A line of text, split into segments.
+pub(super) type LinkedLine = Vec<Segment>;
 
 /// A range of bytes in a line, and the place in the timeline that the range cites.
 type Link = (Range<usize>, Target);
 
-impl LinkedText {
-    /// Links the citations in `message` and `details` to `timeline`. Both must be sanitized.
-    pub(super) fn new(message: &str, details: &[String], timeline: Option<&Timeline>) -> Self {
-        let mut search = timeline.map(EventSearch::new);
-        let mut link = |line: &str| {
-            split_line(line, search.as_mut().map_or_default(|search| find_links(line, search)))
-        };
-        // The details come first, because their times tell which event the message means.
-        let details = details.iter().map(|line| link(line)).collect();
-        Self { message: link(message), details }
+/// Links the lines of one failure to the failure's timeline. Without a timeline, it adds no links.
+pub(super) struct Linker<'a>(Option<EventSearch<'a>>);
+
+impl<'a> Linker<'a> {
+    pub(super) fn new(timeline: Option<&'a Timeline>) -> Self {
+        Self(timeline.map(EventSearch::new))
+    }
+
+    /// Links the citations in `line`, which must be sanitized. Link the details before the message,
+    /// because their times tell which event a phrase in the message means.
+    pub(super) fn link(&mut self, line: &str) -> LinkedLine {
+        split_line(line, self.0.as_mut().map_or_default(|search| find_links(line, search)))
     }
 }
 
@@ -86,7 +84,7 @@ fn joins_phrase_and_time(gap: &str) -> bool {
 }
 
 /// Splits `line` at `links`. Drops each link that overlaps an earlier link or a backtick span.
-fn split_line(line: &str, mut links: Vec<Link>) -> Vec<Segment> {
+fn split_line(line: &str, mut links: Vec<Link>) -> LinkedLine {
     links.sort_by_key(|(range, _)| range.start);
     let is_in_code = |position: usize| line[..position].matches('`').count() % 2 == 1;
     let mut segments = Vec::new();

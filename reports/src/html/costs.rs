@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::model::{MeasurementReport, SampledRun, Spread, TestReport};
 use crate::plain_text::sanitize_line;
-use crate::units::{Scaled, bytes, count, duration, rounded};
+use crate::units::{Scaled, bytes, count, duration, plural, rounded};
 
 /// A value is near its limit if it exceeds this fraction of the limit.
 pub(super) const NEAR_LIMIT_SHARE: f64 = 0.8;
@@ -27,7 +27,7 @@ pub(super) fn cost_rows(test: &TestReport, is_simulated: bool) -> Vec<CostRow> {
     let time = test.virtual_s.map(|spread| {
         let name = if is_simulated { "simulated time" } else { "time" };
         let row = CostRow::new(name, &Scaled::durations(spread));
-        row.with_limit(spread.max, limits.time_s, duration)
+        row.with_limit(spread.max, limits.time_s, |seconds| format!("{} s", format_number(seconds)))
     });
     let rpcs = test.rpcs.map(|spread| {
         let row = CostRow::new("RPCs", &Scaled::counts(spread));
@@ -78,7 +78,7 @@ fn format_number(number: f64) -> String {
 /// Returns the median time and RPCs of the test's runs, for example `4.10 s, 204 RPCs`.
 pub(super) fn median_costs(test: &TestReport) -> String {
     let time = test.virtual_s.map(|spread| duration(spread.median));
-    let rpcs = test.rpcs.map(|spread| crate::units::plural(spread.median, "RPC"));
+    let rpcs = test.rpcs.map(|spread| plural(spread.median, "RPC"));
     time.into_iter().chain(rpcs).collect::<Vec<_>>().join(", ")
 }
 

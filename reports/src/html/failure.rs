@@ -3,7 +3,7 @@
 use protocol::FailureKind;
 use serde::Serialize;
 
-use super::citations::LinkedText;
+use super::citations::{LinkedLine, Linker};
 use super::timelines::{NoTimeline, Timelines};
 use crate::groups::OUTPUT_LINES;
 use crate::model::{ComparedRun, FailureGroup, TestReport};
@@ -20,9 +20,10 @@ pub(super) struct FailureView<'a> {
     kind: FailureKind,
     title: String,
     often: String,
-    text: LinkedText,
+    message: LinkedLine,
+    details: Vec<LinkedLine>,
     /// The code that the student should look at.
-    hint: Option<String>,
+    hint: Option<LinkedLine>,
     step: Option<String>,
     location: Option<String>,
     /// Whether the details quote source code, so that their backticks must be shown as they are.
@@ -58,13 +59,14 @@ impl<'a> FailureView<'a> {
             details.push(format!("… {}", plural(omitted as u64, "more line")));
         }
         let explanation = group.explanation();
-        let message = sanitize_line(&explanation.facts);
+        let mut linker = Linker::new(loaded.map(|loaded| &loaded.timeline));
         Self {
             kind: group.kind,
             title: sanitize_line(&group.title()),
             often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
-            text: LinkedText::new(&message, &details, loaded.map(|loaded| &loaded.timeline)),
-            hint: explanation.hint.map(|hint| sanitize_line(&hint.to_string())),
+            details: details.iter().map(|line| linker.link(line)).collect(),
+            message: linker.link(&sanitize_line(&explanation.facts)),
+            hint: explanation.hint.map(|hint| linker.link(&sanitize_line(&hint.to_string()))),
             step: group.step.as_deref().map(sanitize_line),
             location: group.location.as_deref().map(sanitize_line),
             quotes_source: group.kind == FailureKind::Style,

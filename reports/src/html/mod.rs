@@ -51,7 +51,7 @@ use crate::plain_text::sanitize_line;
 use crate::timeline::Timeline;
 use crate::timeline::file::Payload;
 use bundle::Bundle;
-use citations::LinkedText;
+use citations::{LinkedLine, Linker};
 use timelines::Timelines;
 use view::ReportView;
 
@@ -103,9 +103,9 @@ struct RunPage<'a> {
     passed: bool,
     replay: String,
     /// The labelled lines at the start of the story, such as the step, as `(label, text)`.
-    context: Vec<(&'a str, &'a str)>,
-    /// The outcome and the rest of the story.
-    text: LinkedText,
+    context: Vec<(&'a str, LinkedLine)>,
+    outcome: LinkedLine,
+    details: Vec<LinkedLine>,
     payload: &'a str,
     bundle: Bundle,
 }
@@ -141,12 +141,14 @@ pub fn run(run: &Run<'_>, timeline: &Timeline) -> String {
     let labelled_lines = story.iter().map_while(|line| line.split_once(": "));
     let context: Vec<_> =
         labelled_lines.take_while(|(label, _)| CONTEXT_LABELS.contains(label)).collect();
+    let mut linker = Linker::new(Some(timeline));
     let page = RunPage {
         title: sanitize_line(run.title),
         passed: run.passed,
         replay: crate::terminal::text::plain(run.replay),
-        text: LinkedText::new(&sanitize_line(run.outcome), &story[context.len()..], Some(timeline)),
-        context,
+        details: story[context.len()..].iter().map(|line| linker.link(line)).collect(),
+        outcome: linker.link(&sanitize_line(run.outcome)),
+        context: context.iter().map(|(label, text)| (*label, linker.link(text))).collect(),
         payload: payload.as_str(),
         bundle: Bundle::from_assets(&bundle::RUN_ASSETS),
     };

@@ -86,7 +86,7 @@ fn count_marked_pixels(page: &OpenPage) -> u64 {
     page.wait_for_timeline(".timeline");
     let script = "const canvas = document.querySelector('.tl-picture canvas'); \
         const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height); \
-        const colour = getComputedStyle(document.querySelector('.cite')).color; \
+        const colour = getComputedStyle(document.querySelector('.cite')).textDecorationColor; \
         const isMarked = (_, i) => i % 4 === 0 && data[i + 3] === 255 \
             && `rgb(${data[i]}, ${data[i + 1]}, ${data[i + 2]})` === colour; \
         return data.filter(isMarked).length";

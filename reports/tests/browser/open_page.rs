@@ -60,7 +60,7 @@ impl OpenPage {
         assert!(!self.is_too_wide(), "{name} has to be scrolled sideways");
     }
 
-    /// Waits until the page has its final layout. Only reports and runs load data in the background.
+    /// Waits until the page has its final layout. Only reports and runs load data late.
     pub(crate) fn wait_for_layout(&self) {
         let script = "return !document.querySelector('#runs, .timeline') \
                       || 'ready' in document.body.dataset";

@@ -27,7 +27,10 @@ const REPLY: &[Meaning] = &[(REPLIES, "has ${other}'s log"), (REPLIES, "from ${o
 /// two phrases start at the same place, the earlier row wins.
 const PHRASES: &[(&str, &[Meaning])] = &[
     ("server {server} (crashes|crashed)", &[(&[Kind::Driven], "crash ${server}")]),
-    ("server {server} (starts$|restarts|restarted)", &[(&[Kind::Driven], "start ${server}")]),
+    (
+        "server {server} (starts$|restarts|(had )?restarted)",
+        &[(&[Kind::Driven], "start ${server}")],
+    ),
     ("(its last|the|a) restart|it restarted", &[(&[Kind::Driven], "start ${server}")]),
     ("server {server} (request(s|ed) votes|vote[sd] for itself) (in|for) term {term}", CANDIDACY),
     ("server {server} started an election", &[(&[Kind::Role], "CANDIDATE")]),

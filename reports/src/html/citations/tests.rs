@@ -33,7 +33,11 @@ fn sample_timeline() -> Timeline {
 
 /// Returns the text and the target of each link in `message`.
 fn links(message: &str, details: &[String], timeline: &Timeline) -> Vec<(String, Target)> {
-    let segments = LinkedText::new(message, details, Some(timeline)).message;
+    let mut linker = Linker::new(Some(timeline));
+    for line in details {
+        linker.link(line);
+    }
+    let segments = linker.link(message);
     assert_eq!(segments.iter().map(|segment| &*segment.text).collect::<String>(), message);
     segments.into_iter().filter_map(|segment| Some((segment.text, segment.target?))).collect()
 }
