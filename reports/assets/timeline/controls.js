@@ -61,7 +61,7 @@ const levels = () => {
 const timelineSearch = (onInput) => {
   const find = el("input", {
     type: "search",
-    placeholder: "Find events: server 1, 0.25 s, vote",
+    placeholder: "Find events: server 1, 0.25 s",
     autocomplete: "off",
     spellcheck: false,
   });

@@ -67,6 +67,14 @@ fn timeline_starts_with_the_cited_calls(tools: &BrowserTools) {
     });
     page.click("[data-do='whole']");
     assert_eq!(page.call_timeline("visible()"), 60);
+
+    // A call that the text cites by its time is drawn too, although it is about another account.
+    let run = Run { outcome: "a deposit started at 0.000030 s", ..FAILED_RUN };
+    let html = html::run(&run, &Timeline::from_trace(&trace));
+    let page = open_html(tools, &html, Appearance::LAPTOP);
+    page.click(".cite");
+    page.wait_for_timeline(".timeline");
+    assert!(page.text(".tl-detail").contains("deposit(account 9)"), "{}", page.text(".tl-detail"));
 }
 
 /// Returns a trace in which server 1 crashes at 1 s, and restarts 7 µs later. The run fails at 9 s.
