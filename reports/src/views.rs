@@ -1,5 +1,4 @@
-//! Decides which other views of a failed run a report recommends, such as its log. All formats use
-//! these rules, so that they agree with each other.
+//! Decides whether a report can recommend the log of a failed run, and which part of that log.
 
 use protocol::{Clock, FailureKind};
 
@@ -14,12 +13,6 @@ pub(crate) fn has_trace(report: &Report, suite: &SuiteReport, test: &TestReport)
         && suite.clock.unwrap_or(report.clock) == Clock::Sim
         && test.real_clock_failures == 0
         && !test.failures.iter().any(uses_race_detector)
-}
-
-/// Returns `true` if `failure` depends on chance, so that `grader replay --why` can find the moment
-/// at which it became likely.
-pub(crate) fn is_rare(test: &TestReport, failure: &FailureGroup) -> bool {
-    test.passed() >= test.failed && !failure.kind.says_nothing()
 }
 
 /// Returns the command that prints only the relevant part of the log of `failure`. `replay` is the

@@ -22,6 +22,7 @@ pub(super) struct FailureView<'a> {
     often: String,
     message: LinkedLine,
     details: Vec<LinkedLine>,
+    warnings: Vec<LinkedLine>,
     /// The code that the student should look at.
     hint: Option<LinkedLine>,
     step: Option<String>,
@@ -66,6 +67,7 @@ impl<'a> FailureView<'a> {
             often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
             details: details.iter().map(|line| linker.link(line)).collect(),
             message: linker.link(&sanitize_line(&explanation.facts)),
+            warnings: group.warnings.iter().map(|text| linker.link(&sanitize_line(text))).collect(),
             hint: explanation.hint.map(|hint| linker.link(&sanitize_line(&hint.to_string()))),
             step: group.step.as_deref().map(sanitize_line),
             location: group.location.as_deref().map(sanitize_line),
@@ -99,14 +101,6 @@ impl<'a> ComparedRunView<'a> {
         let loaded = timelines.get(run?.timeline.as_ref())?.ok()?;
         Some(Self { seed: run?.seed.to_string(), timeline: loaded.payload.as_str() })
     }
-}
-
-/// Returns the indices of the failures of `test`, in the order in which the page shows them. Panics
-/// come first, because a panic usually explains the other failures.
-pub(super) fn failure_order(test: &TestReport) -> Vec<usize> {
-    let mut order: Vec<usize> = (0..test.failures.len()).collect();
-    order.sort_by_key(|&index| test.failures[index].kind != FailureKind::Panic);
-    order
 }
 
 /// Returns the first `max_lines` lines, each sanitized and shortened for display.

@@ -11,7 +11,6 @@ use protocol::Limits;
 use serde::Serialize;
 
 use super::costs::is_near_limit;
-use super::failure::failure_order;
 use crate::model::{Report, SampledRun, Seed, TestReport};
 
 /// The measurements of a test's runs in columnar form. Each vector has one entry per run.
@@ -54,7 +53,6 @@ pub(super) fn charted_columns(test: &TestReport) -> Vec<&'static str> {
 }
 
 fn run_columns(test: &TestReport) -> RunColumns<'_> {
-    let order = failure_order(test);
     RunColumns {
         id: &test.id,
         limits: &test.limits,
@@ -62,7 +60,7 @@ fn run_columns(test: &TestReport) -> RunColumns<'_> {
         seed: column(test, |run| run.seed),
         passed: column(test, |run| run.passed.into()),
         near_limit: column(test, |run| is_near_limit(run, test).into()),
-        failure: column(test, |run| order.iter().position(|index| Some(*index) == run.failure)),
+        failure: column(test, |run| run.failure),
         virtual_s: column(test, |run| run.virtual_s),
         rpcs: column(test, |run| run.rpcs),
         bytes: column(test, |run| run.bytes),

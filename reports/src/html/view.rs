@@ -5,12 +5,10 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use protocol::{Clock, FailureKind};
+use protocol::Clock;
 
 use super::costs::{CostRow, NEAR_LIMIT_SHARE, cost_rows, median_costs};
-use super::failure::{
-    ComparedRunView, FailureView, MAX_DETAIL_LINES, failure_order, sanitize_lines,
-};
+use super::failure::{ComparedRunView, FailureView, MAX_DETAIL_LINES, sanitize_lines};
 use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
 use super::session;
@@ -96,8 +94,6 @@ struct TestView<'a> {
     /// Identifies the first failure. Tests that fail in the same way have equal keys.
     #[serde(skip)]
     cause_key: Option<Key>,
-    #[serde(skip)]
-    has_panic: bool,
     /// The test's result as text, for example `47 of 50 runs passed`.
     outcome: String,
     rate: Option<RateView>,
@@ -134,8 +130,7 @@ impl<'a> ReportView<'a> {
         let mut failed: Vec<TestView<'_>> = tests.collect();
         let order = report.tests_in_failure_order();
         failed.sort_by_cached_key(|view| {
-            let position = order.iter().position(|(_, test)| sanitize_line(&test.id) == view.name);
-            (!view.has_panic, position)
+            order.iter().position(|(_, test)| sanitize_line(&test.id) == view.name)
         });
         expand_distinct_failures(&mut failed);
         let unbuilt: Vec<_> = report.unbuilt().iter().map(unbuilt_lab).collect();
@@ -288,8 +283,7 @@ fn test_view<'a>(
     timelines: &'a Timelines,
 ) -> TestView<'a> {
     let is_simulated = suite.clock.unwrap_or(report.clock) == Clock::Sim;
-    let order = if test.is_unbuilt() { Vec::new() } else { failure_order(test) };
-    let groups: Vec<_> = order.into_iter().map(|index| &test.failures[index]).collect();
+    let groups = if test.is_unbuilt() { &[] } else { &test.failures[..] };
     let failures: Vec<_> =
         groups.iter().map(|group| FailureView::new(group, test, timelines)).collect();
     let is_first = is_listed_first(test);
@@ -306,7 +300,6 @@ fn test_view<'a>(
         status: if test.is_not_run() { NOT_RUN } else { test.verdict.words() },
         cause: failures.first().map(FailureView::cause),
         cause_key: groups.first().map(|group| Key::of(&group.as_failure())),
-        has_panic: groups.iter().any(|group| group.kind == FailureKind::Panic),
         outcome: outcome_text(test, suite.evidence),
         rate: test.measured_rate().map(RateView::from),
         servers: test.servers,
