@@ -119,7 +119,7 @@ fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> 
     let (mut held, mut unobserved) = (Vec::new(), Vec::<(_, Vec<&str>)>::new());
     for watched in &record.watched {
         let name = watched.property.as_str();
-        match watched.observation(failure) {
+        match watched.observation(failure, &record.warnings) {
             Observation::Held => held.push(name),
             Observation::NotObserved(reason) => {
                 match unobserved.iter_mut().find(|line| line.0 == reason) {
