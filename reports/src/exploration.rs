@@ -187,7 +187,9 @@ impl Exploration {
         let is_unobserved = |property: &PropertyReport| {
             let is_excused =
                 matches!(&*property.reasons, [only] if only.reason == NotObserved::NotShown);
-            property.standing == PropertyVerdict::NotObserved && !is_excused
+            let was_checked =
+                property.reasons.iter().any(|entry| entry.reason == NotObserved::Departure);
+            property.standing == PropertyVerdict::NotObserved && !is_excused && !was_checked
         };
         if !self.violations.is_empty() {
             Conclusion::Violation

@@ -35,11 +35,12 @@ impl Properties {
     /// `None` if the run wrote no record.
     pub fn add(&mut self, run: u64, record: Option<&Record>, failure: Option<&Failure>) {
         let watched = record.map_or(&[][..], |record| &record.watched);
+        let warnings = record.map_or(&[][..], |record| &record.warnings);
         let mut seen = BTreeSet::new();
         for (position, watched) in watched.iter().enumerate() {
             let property = watched.property.as_str();
             if seen.insert(property) {
-                let observation = watched.observation(failure);
+                let observation = watched.observation(failure, warnings);
                 self.add_observation(property, position, observation, watched.checks, run);
                 if let Observation::NotObserved(reason) = observation
                     && watched.avoidable

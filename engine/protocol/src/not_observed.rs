@@ -22,6 +22,9 @@ pub enum NotObserved {
     NotReported,
     /// The checkers stopped when another property was violated.
     AfterViolation,
+    /// The property was checked, but the run has a warning about it. The warned behaviour is safe
+    /// in some designs, so the run neither confirms nor violates the property.
+    Departure,
     /// A reason that a suite or a checker describes in its own words.
     Other(String),
 }
@@ -36,6 +39,7 @@ impl NotObserved {
             Self::NeverChecked => "nothing was seen that could have violated it",
             Self::NotReported => "the run ended before it could report this",
             Self::AfterViolation => "the checks end at the first violation",
+            Self::Departure => "the run has a warning about the property",
             Self::Other(text) => text,
         }
     }
@@ -52,7 +56,8 @@ impl NotObserved {
 impl From<String> for NotObserved {
     fn from(name: String) -> Self {
         use NotObserved::{AfterViolation, NeverChecked, NotReached, NotReported, NotShown};
-        let known = [NotShown, NotReached, NeverChecked, NotReported, AfterViolation];
+        let known =
+            [NotShown, NotReached, NeverChecked, NotReported, AfterViolation, Self::Departure];
         known.into_iter().find(|reason| reason.stored_name() == name).unwrap_or(Self::Other(name))
     }
 }
@@ -71,6 +76,7 @@ impl fmt::Display for NotObserved {
             Self::NeverChecked => "the run had no event that could violate the property",
             Self::NotReported => "the run ended before it reported the result of this check",
             Self::AfterViolation => "the checks stopped at the first violation",
+            Self::Departure => "a warning shows that a server may have broken the rule",
             Self::Other(text) => text,
         })
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Cause, Clock, Failure, NotObserved, Request, Warning};
+use crate::{Cause, Clock, Failure, NotObserved, Request, Warning, WarningKind};
 
 /// Whether a run passed or failed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,13 +54,22 @@ pub enum Observation<'a> {
 
 impl Watched {
     /// Returns the run's result for this property. `failure` is the run's failure, or `None` if the
-    /// run passed.
-    pub fn observation(&self, failure: Option<&Failure>) -> Observation<'_> {
+    /// run passed. A property does not count as held if one of the run's `warnings` is about it.
+    pub fn observation(&self, failure: Option<&Failure>, warnings: &[Warning]) -> Observation<'_> {
+        let is_about_property = |warning: &Warning| match &warning.kind {
+            Some(WarningKind::Departure(name) | WarningKind::Violation(name)) => {
+                *name == self.property
+            }
+            _ => false,
+        };
         let violated = failure.and_then(Failure::violated);
         match (&self.not_observed, self.checks) {
             _ if self.violated || violated == Some(&self.property) => Observation::Violated,
             (Some(reason), _) => Observation::NotObserved(reason),
             (None, 0) => Observation::NotObserved(&NotObserved::NeverChecked),
+            (None, 1..) if warnings.iter().any(is_about_property) => {
+                Observation::NotObserved(&NotObserved::Departure)
+            }
             (None, 1..) => Observation::Held,
         }
     }
@@ -300,11 +309,11 @@ mod tests {
 
     #[test]
     fn unchecked_property_is_reported_as_not_observed() {
-        assert_eq!(watched(1, None).observation(None), Observation::Held);
+        assert_eq!(watched(1, None).observation(None, &[]), Observation::Held);
         let unread = watched(1, Some("a message could not be read"));
         let reason = NotObserved::Other("a message could not be read".into());
-        assert_eq!(unread.observation(None), Observation::NotObserved(&reason));
-        assert!(matches!(watched(0, None).observation(None), Observation::NotObserved(_)));
+        assert_eq!(unread.observation(None, &[]), Observation::NotObserved(&reason));
+        assert!(matches!(watched(0, None).observation(None, &[]), Observation::NotObserved(_)));
     }
 
     #[test]
@@ -312,11 +321,22 @@ mod tests {
         let unread = watched(0, Some("a message could not be read"));
         for kind in [FailureKind::Safety, FailureKind::Check, FailureKind::Liveness] {
             let mut failure = Failure::new(kind, "entries differ");
-            assert_eq!(watched(1, None).observation(Some(&failure)), Observation::Held);
+            assert_eq!(watched(1, None).observation(Some(&failure), &[]), Observation::Held);
             failure.property = Some("log matching".into());
-            assert_eq!(watched(1, None).observation(Some(&failure)), Observation::Violated);
-            assert_eq!(unread.observation(Some(&failure)), Observation::Violated);
+            assert_eq!(watched(1, None).observation(Some(&failure), &[]), Observation::Violated);
+            assert_eq!(unread.observation(Some(&failure), &[]), Observation::Violated);
         }
+    }
+
+    #[test]
+    fn property_with_a_warning_is_not_reported_as_held() {
+        let warning = |name: &str| [Warning::new(WarningKind::Departure(name.into()), "departure")];
+        let checked = watched(1, None);
+        assert_eq!(checked.observation(None, &warning("commit rule")), Observation::Held);
+        assert_eq!(
+            checked.observation(None, &warning("log matching")),
+            Observation::NotObserved(&NotObserved::Departure)
+        );
     }
 
     #[test]
