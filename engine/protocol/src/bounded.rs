@@ -73,7 +73,7 @@ impl Failure {
     #[must_use]
     pub fn bounded(self) -> Self {
         let cut_hint = |mut hint: Box<Hint>| {
-            hint.advice = cut(&hint.advice);
+            hint.sentences.iter_mut().for_each(|sentence| *sentence = cut(sentence));
             hint
         };
         Self {

@@ -178,7 +178,7 @@ impl Failure {
         let details =
             message.chain(self.details.iter().flat_map(|line| line.lines())).map(sanitize_and_trim);
         let sanitize_hint = |mut hint: Box<Hint>| {
-            sanitize_in_place(&mut hint.advice);
+            hint.sentences.iter_mut().for_each(sanitize_in_place);
             hint
         };
         Self {

@@ -133,7 +133,7 @@ pub(crate) struct Failure {
     key: FailureKey,
 }
 
-/// The parts of a solution that may cause a failure, with advice on what to check there.
+/// The parts of a solution that may cause a failure, with one sentence for each part.
 #[derive(JsonSchema)]
 #[schemars(rename = "Hint")]
 pub(crate) struct StoredHint {
@@ -142,6 +142,7 @@ pub(crate) struct StoredHint {
     /// The names of up to three parts, such as `election-timer`, with the most likely part first.
     /// The list is empty if a course or a release before 2.0 wrote the hint.
     parts: Vec<String>,
-    /// The words that follow the parts in `text`. May be empty.
-    advice: String,
+    /// One sentence for each of the `parts`, which completes "Look at". A hint without parts has
+    /// one sentence.
+    sentences: Vec<String>,
 }

@@ -82,8 +82,9 @@ parts! {
 }
 
 impl Part {
-    /// Returns a hint that names this part, and adds `advice`.
-    pub fn advise(self, advice: impl AsRef<str>) -> Hint {
-        Hint::from(self).advise(advice)
+    /// Returns a hint that names this part with `sentence`, instead of its general description. See
+    /// [`Hint::advise`].
+    pub fn advise(self, sentence: impl Into<String>) -> Hint {
+        Hint::from(self).advise(self, sentence)
     }
 }
