@@ -94,9 +94,10 @@ impl RpcError {
             Self::Codec(_) => "the argument and reply types",
         };
         if place.is_none_or(diagnosis::is_submissions) {
-            let location_suffix = place.map_or_default(|place| format!(" in the call at {place}"));
-            let hint = Part::RpcCalls.advise(format!("Compare {suspect}{location_suffix}"));
-            diagnosis::add_clue(Clue::with_hint(format!("an RPC failed: {self}"), &hint));
+            let location_suffix = place.map_or_default(|place| format!(" at {place}"));
+            let hint = Part::RpcCalls.advise(format!("{suspect} in the call and in its handler"));
+            let fact = format!("an RPC failed{location_suffix}: {self}");
+            diagnosis::add_clue(Clue::with_hint(fact, &hint));
         }
     }
 

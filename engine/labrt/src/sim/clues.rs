@@ -101,11 +101,9 @@ impl SimCore {
         self.clues.add(Clue::with_hint(
             format!(
                 "{thread_name} {WAITS_WITH_LOCK} {wait_reason} at {location}. This lock blocks \
-                 {waiter_count} other {thread_noun}"
+                 {waiter_count} other {thread_noun}, and was taken at {taken_at}"
             ),
-            &Part::Locking.advise(format!(
-                "The thread took the lock at {taken_at}. Release the lock before the thread waits"
-            )),
+            &Part::Locking.advise("that lock, which the thread must release before it waits"),
         ));
     }
 }

@@ -145,7 +145,10 @@ impl SimCore {
                 format!("{names} wait for each other, so none of these threads can continue");
             let mut failure = deadlock_failure(task, message);
             failure.hint = cycle_tasks.iter().all(holds_and_waits).then(|| {
-                Box::new(Part::Locking.advise("All threads must take the locks in the same order"))
+                Box::new(
+                    Part::Locking
+                        .advise("the order of the locks, which must be the same in all threads"),
+                )
             });
             failure
         };
