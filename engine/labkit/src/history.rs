@@ -284,8 +284,8 @@ fn hint_for(diagnosis: &Diagnosis) -> Option<Hint> {
     use Part::{AnsweringReads, AnsweringWrites, ApplyingWrites, DetectingDuplicates, Retrying};
     let may_repeat = diagnosis.repeated_write.is_some();
     if diagnosis.is_empty_read {
-        let hint = Hint::at([AnsweringReads, DetectingDuplicates, AnsweringWrites]);
-        return Some(hint.advise("The reply to a repeated read must also contain the value"));
+        let advice = "how a server answers a read, which needs a value even in a retry";
+        return Some(AnsweringReads.advise(advice).or_at([AnsweringWrites, DetectingDuplicates]));
     }
     let parts: &[Part] = match diagnosis.symptom {
         Some(Symptom::StaleRead) if may_repeat => {

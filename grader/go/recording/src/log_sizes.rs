@@ -12,10 +12,10 @@ use crate::groups::RaftInstance;
 use crate::record::{Hook, Record, RecordKind};
 use crate::values::parse_json;
 
-const NO_SNAPSHOTS: &str = "The service must pass a snapshot to Raft whenever the size of the Raft \
-    state approaches the limit";
-const SNAPSHOT_WITHOUT_EFFECT: &str = "The service must pass the index of its last applied entry. \
-    Raft must discard the entries up to that index, and then persist the shorter log";
+const NO_SNAPSHOTS: &str = "when the service takes a snapshot, which must be before the size limit";
+const LOG_NOT_SHORTENED: &str =
+    "`Snapshot`, which must discard entries and persist the shorter log";
+const WRONG_INDEX: &str = "the index that the service passes, which must be its last applied one";
 
 /// What one server has saved, over all its incarnations.
 #[derive(Default)]
@@ -77,9 +77,10 @@ impl LogSizes {
                 if storage.has_shrunk {
                     (call, Hint::at([RequestingSnapshots, TakingSnapshots]))
                 } else {
-                    let hint = Hint::at([TakingSnapshots, RequestingSnapshots]);
+                    let hint =
+                        TakingSnapshots.advise(LOG_NOT_SHORTENED).or_at([RequestingSnapshots]);
                     let cause = format!("no snapshot made that state smaller. {call}");
-                    (cause, hint.advise(SNAPSHOT_WITHOUT_EFFECT))
+                    (cause, hint.advise(RequestingSnapshots, WRONG_INDEX))
                 }
             }
         };

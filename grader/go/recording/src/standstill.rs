@@ -30,12 +30,10 @@ const FOCUS_NS: u64 = 100_000_000;
 /// Maximum number of lines for each kind of fact.
 const MAX_LISTED: usize = 3;
 
-const LOST_TASK: &str = "If a task is not finished in time, the coordinator must give that task to \
-    another worker";
-const AFTER_ERR_MAYBE: &str = "A `Put` that returns `ErrMaybe` may have been applied, so the \
-    client may be waiting for its own value to go away";
-const AFTER_REFUSAL: &str = "A refused `Put` changes nothing, so check which version the client \
-    sends";
+const LOST_TASK: &str = "how the coordinator gives an overdue task to another worker";
+const AFTER_ERR_MAYBE: &str =
+    "what the client does after `ErrMaybe`, whose `Put` may have happened";
+const AFTER_REFUSAL: &str = "which version the client sends after a refused `Put`";
 
 /// A description of the last change in a run, and of what the clients did afterwards.
 #[derive(Debug)]

@@ -43,7 +43,7 @@ pub(super) fn check_call(
             "{}. The call correctly returned `Err({error:?})`, so it must not change any balance",
             failure.message
         );
-        let advice = "Check for every error before you change a balance";
+        let advice = "that call, which must check for errors before it changes a balance";
         Failure { message, ..failure }.with_hint(Part::ChangingBalances.advise(advice))
     })
 }

@@ -124,10 +124,10 @@ fn run_create_once(ctx: &Context) -> Result<(), Failure> {
         );
         equal(&label, creator_count, 1).map_err(|failure| {
             bank.focus_log_on(id);
-            failure.with_hint(Part::Locking.advise(
-                "`create_account` must check whether the account exists and add the account while \
-                 holding one write lock",
-            ))
+            failure.with_hint(
+                Part::Locking
+                    .advise("`create_account`, which must check and insert under one write lock"),
+            )
         })?;
     }
     ctx.step(3);

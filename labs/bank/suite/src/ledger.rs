@@ -13,9 +13,7 @@ use crate::proxy::Bank;
 /// Returns the hint for a balance that is wrong after concurrent calls.
 pub(super) fn lost_update_hint() -> Hint {
     Part::Locking.advise(
-        "Each method that this test calls concurrently must hold the account's lock from reading \
-         the balance until writing it. Otherwise it overwrites the update of another thread. A \
-         call that is refused must change nothing",
+        "the account's lock, which a method must hold from reading the balance until writing it",
     )
 }
 

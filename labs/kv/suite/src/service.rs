@@ -12,7 +12,7 @@ use labrt::sync::Slot;
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 use linearizability::{Model, kv};
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Explanation, Part};
 use raft_suite::RaftCheckers;
 use rand::RngExt;
 
@@ -190,10 +190,11 @@ impl Service {
             (None, Some(leader)) => {
                 let facts =
                     format!("{message}. The leader, server {leader}, has committed its whole log");
-                let hint = Hint::at([Part::AnsweringWrites, Part::Retrying, Part::Applying]).advise(
-                    "Every waiting handler must be woken or time out, also at a deposed leader and \
-                     for a repeated request. A client must then try the other servers",
-                );
+                let hint = Part::AnsweringWrites
+ .advise("how a handler waits for its command, which must end even at a deposed leader or for a \
+  repeated request")
+ .or_at([Part::Retrying, Part::Applying])
+ .advise(Part::Retrying, "how a client retries, which must include the other servers");
                 Explanation::new(facts, hint)
             }
             (None, None) => Explanation::without_hint(message),
@@ -246,8 +247,11 @@ impl Service {
         let fitting_target =
             target.filter(|target| !is_stale_read && hint.parts().contains(target));
         let hint = hint.prefer(fitting_target);
-        let advice: Vec<_> = hint.parts().iter().copied().filter_map(advice_for).collect();
-        failure.with_hint(advice.into_iter().fold(hint, Hint::advise))
+        let lacks_advice = |(part, _): &(Part, &str)| {
+            hint.sentences().any(|sentence| sentence == part.description())
+        };
+        let rules = RULES.into_iter().filter(lacks_advice);
+        failure.with_hint(rules.fold(hint.clone(), |hint, (part, rule)| hint.advise(part, rule)))
     }
 
     /// Returns the leader with the highest term among the servers that are running and not paused,
@@ -293,28 +297,20 @@ impl Service {
     }
 }
 
-/// Returns the rule that `part` of a key/value service must follow.
-fn advice_for(part: Part) -> Option<&'static str> {
-    Some(match part {
-        Part::AnsweringReads => {
-            "A server that answers a read must still be the leader, have a valid lease (if any), \
-             and have applied all committed writes"
-        }
-        Part::DetectingDuplicates => {
-            "The check for duplicates must happen when a put or an append is applied, and must \
-             also recognize a client's older requests"
-        }
-        Part::ServiceSnapshots => {
-            "A snapshot must contain the values and the table that detects duplicates, and must \
-             replace both when it is restored"
-        }
-        Part::AnsweringWrites => {
-            "A handler may report success only after its own command is committed and applied"
-        }
-        Part::Retrying => "A client must repeat a request with the same sequence number",
-        _ => return None,
-    })
-}
+/// For each part of a key/value service, the sentence of a hint about a wrong answer.
+const RULES: [(Part, &str); 5] = [
+    (Part::AnsweringReads, "how a server answers a read, which only an up-to-date leader may do"),
+    (
+        Part::DetectingDuplicates,
+        "how a server detects a repeated or older request when it applies it",
+    ),
+    (
+        Part::ServiceSnapshots,
+        "how the service saves and restores its values and its duplicate table",
+    ),
+    (Part::AnsweringWrites, "how a handler waits until its own command has been applied"),
+    (Part::Retrying, "how a client repeats a request, which must keep its sequence number"),
+];
 
 /// Sleeps for a random time between a tenth of `max_ms` and `max_ms` milliseconds.
 pub(crate) fn sleep_random(max_ms: u64) {

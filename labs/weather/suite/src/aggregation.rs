@@ -237,27 +237,26 @@ impl<'a> Aggregation<'a> {
         let (fact, advice) = if is_late && follows_answer(self.period) {
             (
                 "one period after a station's answer",
-                "Compute the deadline once for each batch, and do not start a new timer after each \
-                 answer",
+                "the deadline of a batch, which must not restart after an answer",
             )
         } else if follows_answer(Duration::ZERO) && !is_late {
             (
                 "together with a station's answer",
-                "The aggregator must wait for the end of the period, even if all stations have \
-                 answered",
+                "what ends a batch, which must last its whole period",
             )
         } else if follows_answer(Duration::ZERO) {
             (
                 "together with a station's answer",
-                "Only the period may end a batch. The aggregator must not wait for a station, or \
-                 for a lock that is held during `get_weather_data`",
+                "what ends a batch, which must not wait for a station",
             )
         } else {
             return Explanation::default();
         };
         let may_be_blocked = is_late && follows_answer(Duration::ZERO);
-        let hint =
-            Part::EndingBatches.advise(advice).or_at(may_be_blocked.then_some(Part::Locking));
+        let hint = Part::EndingBatches
+            .advise(advice)
+            .or_at(may_be_blocked.then_some(Part::Locking))
+            .advise(Part::Locking, "any lock that is held during `get_weather_data`");
         Explanation::new(format!(", {fact}"), hint)
     }
 

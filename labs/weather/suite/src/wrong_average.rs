@@ -59,17 +59,20 @@ impl BatchAnswers {
             (
                 "also counts the late answers for earlier batches",
                 Part::ReceivingAnswers
-                    .advise("Ignore an answer unless its `batch` is the current batch"),
+                    .advise("the code that receives an answer, which must check its `batch`"),
             )
         } else if count > 0.0 && total > 0.0 && is_reported(total / *station_count as f64) {
             (
                 "is the sum divided by the number of all stations",
-                Part::Averaging.advise("Divide by the number of answers that arrived in time"),
+                Part::Averaging.advise(
+                    "the divisor, which must be the number of answers that arrived in time",
+                ),
             )
         } else if !earlier.is_empty() && is_reported(average_with(earlier)) {
             (
                 "also counts the answers of all earlier batches",
-                Part::StartingBatches.advise("Reset both the sum and the count there"),
+                Part::StartingBatches
+                    .advise("the start of a batch, which must reset the sum and the count"),
             )
         } else if count > 0.0
             && total + sum(earlier) > total
@@ -77,7 +80,7 @@ impl BatchAnswers {
         {
             (
                 "has the temperatures of all earlier batches in its sum",
-                Part::StartingBatches.advise("Reset the sum there"),
+                Part::StartingBatches.advise("the start of a batch, which must reset the sum"),
             )
         } else if !earlier.is_empty()
             && total > 0.0
@@ -85,15 +88,13 @@ impl BatchAnswers {
         {
             (
                 "has the answers of all earlier batches in its count",
-                Part::StartingBatches.advise("Reset the count there"),
+                Part::StartingBatches.advise("the start of a batch, which must reset the count"),
             )
         } else if lacks_one_answer {
             (
                 "leaves out one answer that arrived in time",
-                Part::ReceivingAnswers.advise(
-                    "Every answer for the current batch must be added, even if two answers arrive \
-                     at the same time",
-                ),
+                Part::ReceivingAnswers
+                    .advise("the code that receives an answer, also if two answers arrive at once"),
             )
         } else {
             return None;

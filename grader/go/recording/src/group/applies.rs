@@ -88,7 +88,7 @@ impl Group {
         let (property, hint) = match kind {
             "gap" => (
                 Property::NoGaps,
-                Part::Applying.advise("Check the order of the entries and snapshots on `applyCh`"),
+                Part::Applying.advise("the order of the entries and snapshots on `applyCh`"),
             ),
             "snapshot" => (
                 Property::StateMachineSafety,
@@ -98,9 +98,10 @@ impl Group {
         };
         let server = parse_json(note.field(1)).filter(|server| *server < self.size());
         self.checkers.set_time(Duration::from_nanos(note.ns));
-        let violation =
-            Violation::new(property, String::new()).index(parse_json(note.field(2)).unwrap_or(0));
-        let failure = self.checkers.failure(&violation.servers(server));
-        Some(Failure { message: text.into(), ..failure }.with_hint(hint))
+        let violation = Violation::new(property, String::new())
+            .index(parse_json(note.field(2)).unwrap_or(0))
+            .servers(server);
+        let hint = self.checkers.narrow(hint, &violation);
+        Some(Failure { message: text.into(), ..self.checkers.failure(&violation) }.with_hint(hint))
     }
 }

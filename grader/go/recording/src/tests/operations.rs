@@ -240,14 +240,17 @@ fn hint_for_a_duplicate_append_considers_snapshots_and_shard_moves() {
     plain.record(b'A', (110, 0), 0, &[snapshot.to_string()]);
     plain.read_key(110, "abb");
     plain.assert_explained(&[
-        "A snapshot must contain the duplicate table",
+        "snapshot, which must contain the duplicate table",
         "index 2 to server 1 (raft 7)",
     ]);
 
     let mut moved = two_groups();
     moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);
     moved.read_key(200, "abb");
-    moved.assert_explained(&["The duplicate table must move", "index 1 of raft 8"]);
+    moved.assert_explained(&[
+        "shard moves, which must include the duplicate table",
+        "index 1 of raft 8",
+    ]);
 }
 
 #[test]
@@ -498,7 +501,8 @@ fn changed_field_beside_a_stable_request_id_does_not_clear_the_server() {
     tape.finish(CLERK, call, &[]);
     tape.read_key(100, "abb");
     tape.assert_explained(&[
-        "Look at how a server detects a repeated request, and at how a client",
+        "Look at how a server detects a repeated request",
+        ", and at how a client",
     ]);
 }
 
@@ -513,7 +517,7 @@ fn replaced_entry_of_a_concurrent_put_is_not_attributed_to_a_read() {
     });
     tape.request(CLERK, 110, &json!("k"), |_| {});
     tape.finish(CLERK, call, &[json!("")]);
-    tape.assert_explained(&["Look at how a server answers a read. "]);
+    tape.assert_explained(&["Look at how a server answers a read, which must go through the log"]);
 }
 
 #[test]
