@@ -1,7 +1,8 @@
 //! Converts a violation to a test failure, and chooses its hint.
 //!
 //! The check that finds a violation names the parts that can cause it in any run. This module adds
-//! the parts that the run's snapshots and restarts suggest.
+//! the parts that the run's snapshots and restarts suggest. The module `narrowing` then removes
+//! the parts that the run rules out.
 
 use protocol::hint::{Explanation, Hint, Part};
 use protocol::{Failure, FailureKind};
@@ -54,17 +55,20 @@ impl Checkers {
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first_server = servers.clone().next();
         if let Some(index) = self.snapshot_before(violation) {
-            hint = hint.prefer([Part::TakingSnapshots]).advise(format!(
-                "A snapshot ends at index {index}. Check which entries remain in the log, and \
-                 which term is stored for that index"
-            ));
+            hint = hint.prefer([Part::TakingSnapshots]).advise(
+                Part::TakingSnapshots,
+                format!("which entries and which term remain after the snapshot at index {index}"),
+            );
         }
         let is_about_commits = matches!(property, CommitRule | NothingButMessages);
         let restarted_server = self.find_restarted_server(violation).or_else(|| {
             first_server.filter(|server| is_about_commits && self.has_only_restored_state(*server))
         });
         if let Some(server) = restarted_server {
-            hint = hint.prefer([Part::Saving]).advise(format!("Server {server} had restarted"));
+            hint = hint.prefer([Part::Saving]).advise(
+                Part::Saving,
+                format!("how the state is persisted and restored (server {server} had restarted)"),
+            );
         } else if matches!(property, LogMatching | NoGaps | NothingButMessages | StateMachineSafety)
             && violation.rule != Some(CourseRule::IndicesOnlyRise)
             && servers.any(|server| self.servers[server].incarnation > 1)
@@ -72,7 +76,7 @@ impl Checkers {
             // The checkers do not know in which incarnation the server got the wrong entry.
             hint = hint.also(Part::Saving);
         }
-        hint.prefer(self.snapshot_suspects(violation))
+        self.narrow(hint.prefer(self.snapshot_suspects(violation)), violation)
     }
 
     /// Returns the last index of a server's snapshot, if a mistake in discarding the log up to that

@@ -405,7 +405,15 @@ impl Checkers {
     pub(crate) fn commit_hint(&self, server: ServerId) -> Hint {
         let as_leader = [Part::Committing, Part::TrackingFollowers];
         match self.leaders.iter().rfind(|(_, leader)| leader.server == server) {
-            Some((term, _)) if *term == self.servers[server].terms.highest => Hint::at(as_leader),
+            Some((term, leader)) if *term == self.servers[server].terms.highest => {
+                // A wrong matchIndex cannot commit anything unless the leader has an entry of its
+                // own term.
+                let has_only_old_entries = self.sees_submissions
+                    && self.servers[server].pending_starts == 0
+                    && leader.accepted_commands.is_empty()
+                    && leader.log.end.term < *term;
+                if has_only_old_entries { Part::Committing.into() } else { Hint::at(as_leader) }
+            }
             Some(_) => Hint::from(Part::StoringEntries).or_at(as_leader),
             None => Hint::at([Part::StoringEntries, Part::Applying]),
         }
@@ -419,9 +427,8 @@ impl Checkers {
         let server = leader.server;
         if holders.len() >= self.majority() {
             return format!(
-                "A majority stores the entry at index {index}, but the entry is from an earlier \
-                 term. Server {server}, the leader of term {term}, may commit that entry only \
-                 together with an entry of term {term} (§5.4.2)"
+                "A majority stores that entry, but the entry is from an earlier term. It may be \
+                 committed only together with an entry of term {term} (§5.4.2)"
             );
         }
         let others: Vec<ServerId> = holders.into_iter().filter(|other| *other != server).collect();

@@ -26,6 +26,11 @@ impl Departures {
         self.latest_messages.contains_key(&(property, server))
     }
 
+    /// Returns whether any server has departed from `property`.
+    pub(crate) fn has_any(&self, property: Property) -> bool {
+        self.latest_messages.keys().any(|(departed, _)| *departed == property)
+    }
+
     /// Returns lines that describe the departures from Figure 2 by the servers involved in
     /// `violation`. Only the latest departure for each property and server is included.
     pub(crate) fn related_lines(&self, violation: &Violation) -> impl Iterator<Item = String> {
@@ -64,9 +69,10 @@ impl Checkers {
     #[cold]
     pub(crate) fn record_departure(&mut self, departure: Violation) {
         let Violation { property, message, servers, .. } = departure;
+        let is_first = !self.departures.has_any(property);
         let Departures { latest_messages, warnings } = &mut self.departures;
         let message = property.with_source(&message);
-        if latest_messages.keys().all(|(recorded_property, _)| *recorded_property != property) {
+        if is_first {
             let text = format!("departure from Figure 2 ({property}): {message}");
             warnings.push(Warning::new(WarningKind::Departure(property.to_string()), text));
         }

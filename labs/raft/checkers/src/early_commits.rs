@@ -76,9 +76,7 @@ impl Checkers {
         *known_commit = end.index.max(*known_commit);
         let message = format!(
             "server {server} treated index {index} as committed, but no message had shown that \
-             commit. The server had only received the entry from the leader of term {}. This is \
-             safe only in a cluster in which two servers are a majority",
-            end.term
+             commit. This is safe only in a cluster in which two servers are a majority"
         );
         self.record_departure(Violation::new(CommitRule, message).servers([server]));
     }

@@ -67,8 +67,9 @@ impl Candidate {
 }
 
 fn higher_term_hint() -> Hint {
-    Hint::at([Part::Voting, Part::ChangingTerms])
-        .advise("Every request with a higher term must update currentTerm (§5.1)")
+    Part::Voting
+        .advise("the RequestVote handler, which must adopt a higher term (§5.1)")
+        .or_at([Part::ChangingTerms])
 }
 
 /// Describes a `server` that started an election too soon after voting for another
@@ -80,10 +81,8 @@ pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> Ex
                      server",
             waited.as_millis()
         ),
-        Part::ElectionTimer.advise(
-            "The RequestVote handler must restart the timer when it grants a vote (Figure \
-                     2)",
-        ),
+        Part::ElectionTimer
+            .advise("the election timer, which must restart when the server grants a vote"),
     )
 }
 
@@ -195,7 +194,7 @@ impl Checkers {
                         self.elapsed_since(last_started_at).as_secs_f64()
                     ),
                     Part::ElectionTimer
-                        .advise("The timer must also run while a server is a candidate"),
+                        .advise("the election timer, which must also run for a candidate"),
                 )
             })
         });
@@ -267,15 +266,11 @@ impl Checkers {
                 Some((candidacy.refused_by.filter(is_no_candidate)?, server, election.term))
             })
         {
-            return Some(Explanation::new(
-                format!(
-                    "in {some_elections}, a server refused its vote, although it had not voted in \
-                     that term and the candidate's log was up to date. Most recently, server \
-                     {voter} refused server {server} in term {term}"
-                ),
-                Hint::at([Part::Voting, Part::ChangingTerms])
-                    .advise("A new term must clear votedFor"),
-            ));
+            let facts = format!(
+                "in {some_elections}, a server that had not voted refused an up-to-date candidate \
+                 (server {voter} refused server {server} in term {term})"
+            );
+            return Some(Explanation::new(facts, self.refused_vote_hint()));
         }
         if let Some((some_elections, (server, term))) =
             elections.find_frequent(2, |election, server, candidacy| {
@@ -319,8 +314,23 @@ impl Checkers {
                 "in {some_elections}, the candidate did not send RequestVote to every server. \
                      Most recently, server {server} sent no request to server {voter}"
             ),
-            Part::RequestingVotes.advise("The requests must go to all servers in parallel"),
+            Part::RequestingVotes
+                .advise("how a candidate sends RequestVote, which must be to all in parallel"),
         ))
+    }
+
+    /// Returns the hint for voters that refuse candidates without a visible reason.
+    fn refused_vote_hint(&self) -> Hint {
+        // A voter that has never voted has no old vote that it could have failed to clear.
+        let shows_handler_bug = |(&(term, _), candidacy): (&(Term, ServerId), &Candidate)| {
+            let is_rival = |voter| self.candidates.contains_key(&(term, voter));
+            candidacy.was_first_vote_refused && !candidacy.refused_by.is_some_and(is_rival)
+        };
+        if self.candidates.iter().any(shows_handler_bug) {
+            return Part::Voting.into();
+        }
+        let advice = "how a server enters a new term, which must clear votedFor";
+        Part::ChangingTerms.advise(advice).or_at([Part::Voting])
     }
 
     /// Explains how the election timers prevent every candidate from winning. Returns `None` if
@@ -338,7 +348,7 @@ impl Checkers {
                      candidate had moved to a later term"
                 ),
                 Part::ElectionTimer
-                    .advise("Check the length of the timeout, and when the timer restarts"),
+                    .advise("the election timer, which may be too short or may not restart"),
             ));
         }
         let early_candidacy = elections.find_frequent(4, |_, server, candidacy| {
@@ -366,7 +376,7 @@ impl Checkers {
                      of date, but server {voter} never started an election itself"
                 ),
                 Part::ElectionTimer
-                    .advise("The timer must not restart when a server refuses a vote"),
+                    .advise("the election timer, which must not restart when a vote is refused"),
             ));
         }
         // Report a split vote only if a majority has voted. With fewer votes, no candidate could
@@ -381,10 +391,8 @@ impl Checkers {
                 "in {some_elections}, several servers were candidates in the same term and \
                      split the votes"
             ),
-            Part::ElectionTimer.advise(
-                "Check when the timer restarts, and whether each restart chooses a new random \
-                     timeout (§5.2)",
-            ),
+            Part::ElectionTimer
+                .advise("the election timer, which needs a new random timeout at each restart"),
         ))
     }
 
@@ -409,16 +417,26 @@ impl Checkers {
         let has_missed_election =
             self.election_after(state.terms.highest).is_some_and(|next| next < term);
         let Some(candidacy) = self.candidates.get_mut(&(term, args.candidate_id)) else { return };
-        if state.terms.highest > term || state.votes.contains_key(&term) {
+        if state.terms.highest > term {
             return;
         }
         let last = Position { index: args.last_log_index, term: args.last_log_term };
+        if let Some(vote) = state.votes.get(&term) {
+            self.has_refused_second_vote |= reply_term == term
+                && ![voter, args.candidate_id].contains(&vote.candidate)
+                && state.possible_entries.is_no_newer_than(last);
+            return;
+        }
+        if reply_term == term {
+            candidacy.refused_by_held_log = Some((voter, state.held_log.end));
+        }
         if !state.possible_entries.is_no_newer_than(last) {
             candidacy.refused_by_newer_log = Some(voter);
         } else if (1..term).contains(&reply_term) && has_missed_election {
             candidacy.refused_by_older_term = Some(voter);
         } else {
             candidacy.refused_by = Some(voter);
+            candidacy.was_first_vote_refused = reply_term == term && state.votes.is_empty();
         }
     }
 }

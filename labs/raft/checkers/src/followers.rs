@@ -34,6 +34,7 @@ impl Checkers {
         for other in &mut state.active_appends {
             other.may_be_truncated |= safe_prefix_after(tree, other.held_end, append).is_some();
         }
+        state.last_append_at = Some(self.history.now);
         state.possible_entries.extend(append);
         state.known_commit = state.known_commit.max(append.commit);
         let last = append.last();
@@ -116,9 +117,9 @@ impl Checkers {
             "server {server} accepted an AppendEntries for the old term {term} from server \
              {leader}, although server {server} was already in term {highest}"
         );
-        let finding = Violation::new(StaleTermsAreRefused, message)
-            .servers([server, leader])
-            .hint(Part::StoringEntries.advise("A handler must refuse an old term"));
+        let finding = Violation::new(StaleTermsAreRefused, message).servers([server, leader]).hint(
+            Part::StoringEntries.advise("the AppendEntries handler, which must refuse an old term"),
+        );
         let stored =
             self.leaders.get(&term).map_or(0, |leader| leader.sent_to[server].stored_index);
         let is_new = !append.entries.is_empty() && append.last().index > stored;

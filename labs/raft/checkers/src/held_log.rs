@@ -10,6 +10,9 @@ use crate::traffic::Position;
 use crate::transfers::DISCARD_CONFLICTING_LOG;
 use crate::{Checkers, LogIndex, SafetyResult, ServerId, Term, Violation};
 
+pub(crate) const KEEP_MATCHING_ENTRIES: &str =
+    "the AppendEntries handler, which must keep entries that match";
+
 /// The log that a server must still have. The server has acknowledged this log, and no message that
 /// could truncate it has arrived since then.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,6 +29,9 @@ pub(crate) struct HeldLog {
     /// acknowledged a longer log. Requests that end at index 0 are ignored. Cleared when the server
     /// accepts a request that covers the whole acknowledged log.
     pub(crate) shortest_append: Option<Position>,
+    /// The end of the latest accepted AppendEntries request, if that request ends before the
+    /// acknowledged log ends. A handler that always truncates leaves a log that ends here.
+    pub(crate) latest_short_append: Option<Position>,
     /// The last index of the latest snapshot that arrived after the server acknowledged this log.
     pub(crate) snapshot_index: Option<LogIndex>,
     /// The previous entry (`prev`) of the latest AppendEntries request that the server refused,
@@ -37,6 +43,7 @@ pub(crate) struct HeldLog {
 impl HeldLog {
     /// Records that the server has accepted an AppendEntries request that ends at `last`.
     pub(crate) fn record_acceptance(&mut self, last: Position) {
+        self.latest_short_append = Some(last).filter(|last| last.index < self.end.index);
         if last.index >= self.end.index {
             (self.shortest_append, self.refused_prev) = (None, None);
             self.snapshot_index = None;
@@ -54,14 +61,11 @@ impl HeldLog {
         let last = self.shortest_append.filter(|shortest| shortest.index < index)?.index;
         if let Some(snapshot) = self.snapshot_index.filter(|snapshot| *snapshot < index) {
             return Some(format!(
-                "After the acknowledgement, the server received a snapshot up to index {snapshot} \
-                 and an AppendEntries up to index {last}. Neither request may truncate the log"
+                "In between, the server received a snapshot up to index {snapshot} \
+                 and an AppendEntries up to index {last}"
             ));
         }
-        Some(format!(
-            "After the acknowledgement, the server accepted an AppendEntries that ends at index \
-             {last}. That request must not truncate the log"
-        ))
+        Some(format!("In between, the server accepted an AppendEntries that ends at index {last}"))
     }
 }
 
@@ -127,12 +131,8 @@ impl Checkers {
         };
         let Some(held) = self.find_lost_entry(server, held, lacks) else { return Ok(()) };
         let state = &self.servers[server];
-        let since = match state.held_log.describe_truncation(held.index) {
-            Some(cut) => format!(". {cut}"),
-            None => {
-                ". The server received no conflicting entry after the acknowledgement".to_owned()
-            }
-        };
+        let since =
+            state.held_log.describe_truncation(held.index).map_or_default(|cut| format!(". {cut}"));
         let message = format!(
             "server {server} lost the entry at {held}, which it had acknowledged{}. In term \
              {term}, the server reported that its log {}{since}",
@@ -141,13 +141,19 @@ impl Checkers {
         );
         let was_requested = self.leaders.get(&term).is_none_or(|leader| leader.server != server);
         let hint = if self.may_ignore_own_snapshot(server, last) {
-            Part::RequestingVotes.advise(
-                "If a snapshot has replaced the whole log, the index and the term of the last \
-                 entry are those of the snapshot",
-            )
+            Part::RequestingVotes
+                .advise("how a candidate finds its last entry if a snapshot replaced the log")
         } else if self.snapshot_in_conflict(server, last).is_some() {
             Part::InstallingSnapshots.advise(DISCARD_CONFLICTING_LOG)
-        } else if was_requested && last.index == 0 {
+        } else if state.held_log.latest_short_append == Some(last) {
+            // Some leaders send every heartbeat with a previous index of 0, so an empty log is weak
+            // evidence.
+            let may_hide_log = was_requested && last.index == 0;
+            Part::StoringEntries
+                .advise(KEEP_MATCHING_ENTRIES)
+                .or_at(may_hide_log.then_some(Part::RequestingVotes))
+        } else if was_requested && [0, state.max_applied].contains(&last.index) {
+            // The request may omit the log, or describe only the committed entries.
             Hint::at([Part::RequestingVotes, Part::StoringEntries])
         } else {
             // A vote request may describe the log wrongly, or may have been created too early.

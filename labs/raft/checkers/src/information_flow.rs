@@ -72,8 +72,8 @@ impl Checkers {
              it, but {detail}"
         );
         let hint = Part::CountingVotes.advise(
-            "The server may have counted a refusal, a vote of an earlier term, or the same vote \
-             twice",
+            "how a candidate counts votes, which must exclude refusals, votes of earlier terms \
+             and duplicates",
         );
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]).hint(hint))
     }
@@ -166,11 +166,9 @@ impl Checkers {
         }
         let message = format!(
             "server {server} applied command {command} at index {index}, but never received that \
-             command in any message"
+             command in any message. Servers must not share global variables or files"
         );
-        let hint = Hint::at(NothingButMessages.parts())
-            .advise("Also check whether the servers share global variables or files");
-        Err(Violation::new(NothingButMessages, message).servers([server]).index(index).hint(hint))
+        Err(Violation::new(NothingButMessages, message).servers([server]).index(index))
     }
 
     /// Checks that `server` can know that `index` is committed. Either a leader has announced the

@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 
 use crate::{LogIndex, ServerId, Term};
 use protocol::cluster::Incarnation;
+use protocol::hint::Part;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, CommitRule, LeaderAppendOnly, LogMatching, MatchIndex, OneVoteATerm,
 };
@@ -153,10 +154,11 @@ impl Checkers {
         let is_unsafe = vote.is_some_and(|vote| {
             !may_forget(vote) && self.is_unsafe_vote_change(server, term, *vote, inner.voted_for)
         });
-        self.fail_or_warn(
-            Violation::new(OneVoteATerm, message).servers([server]).terms([term]),
-            is_unsafe,
-        )
+        let finding = Violation::new(OneVoteATerm, message).servers([server]).terms([term]);
+        let hint = finding
+            .hint_of_check()
+            .prefer(inner.voted_for.is_none().then_some(Part::ChangingTerms));
+        self.fail_or_warn(finding.hint(hint), is_unsafe)
     }
 
     fn check_inner_log(
@@ -186,8 +188,7 @@ impl Checkers {
         let Some(held) = self.find_lost_entry(server, held, lacks) else { return Ok(()) };
         let message = format!(
             "server {server} acknowledged the entry at {held}, but its log no longer contains that \
-             entry. The log now {}. The server received no conflicting entry after the \
-             acknowledgement",
+             entry. The log now {}",
             end.as_end()
         );
         Err(Violation::new(AcknowledgedEntriesStay, message)

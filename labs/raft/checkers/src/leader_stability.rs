@@ -23,13 +23,13 @@ const MIN_OCCURRENCES: usize = 3;
 
 fn silent_leader_hint() -> Hint {
     Hint::at([Part::SendingEntries, Part::Locking])
-        .advise("Check whether anything blocks that loop")
+        .advise(Part::Locking, "any lock that blocks that loop")
 }
 
 fn early_election_hint() -> Hint {
     Part::ElectionTimer.advise(
-        "Each AppendEntries must restart the timer, and the timeout must last several heartbeat \
-         intervals",
+        "the election timer, which must restart at each AppendEntries and last for several \
+         heartbeats",
     )
 }
 
@@ -153,7 +153,7 @@ impl Checkers {
         } else if is_most(self_challenges) {
             Explanation::new(
                 format!("In {self_challenges} cases, the leader itself started the next election"),
-                Part::ElectionTimer.advise("The timer must not fire while a server is the leader"),
+                Part::ElectionTimer.advise("the election timer, which must not fire on a leader"),
             )
         } else {
             return None;

@@ -129,6 +129,16 @@ impl Checkers {
         })
     }
 
+    /// Puts the change of terms first in `hint`, if `server` won an earlier election and now acts
+    /// as the leader of `term`, for which it was never a candidate.
+    fn suspect_missed_step_down(&self, hint: Hint, server: ServerId, term: Term) -> Hint {
+        if !self.leaders.range(..term).any(|(_, leader)| leader.server == server) {
+            return hint;
+        }
+        let advice = "how a server enters a higher term, which must make it a follower";
+        hint.prefer([Part::ChangingTerms]).advise(Part::ChangingTerms, advice)
+    }
+
     /// Checks a `server` that reports to the test that it leads `term`.
     pub(crate) fn check_reported_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
         let result = self.record_leader(server, term);
@@ -136,10 +146,11 @@ impl Checkers {
             Some(actual) => {
                 let message =
                     format!("{actual}, but reported that it is the leader of term {term}");
+                let hint = Part::ReportingState
+                    .advise("the function that returns the term and role, which needs one lock")
+                    .or_at([Part::ChangingTerms]);
                 Violation { message, ..violation }
-                    .hint(Hint::at([Part::ReportingState, Part::ChangingTerms]).advise(
-                    "Read the role and the term in one critical section, and change them in one",
-                ))
+                    .hint(self.suspect_missed_step_down(hint, server, term))
             }
             None if self.candidates.contains_key(&(term, server)) || !self.sees_votes() => {
                 let hint = violation.hint_of_check().also(Part::ReportingState);
@@ -174,9 +185,14 @@ impl Checkers {
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!("{actual}, but sent an AppendEntries with term {term}");
-                let hint = Hint::at([Part::SendingEntries, Part::ChangingTerms])
-                    .advise("Check the role and read the term in one critical section");
-                Violation { message, ..violation }.hint(hint)
+                let hint = Part::SendingEntries
+                    .advise(
+                        "the loop that sends heartbeats, which \
+                 must check the role and read the term under one lock",
+                    )
+                    .or_at([Part::ChangingTerms]);
+                Violation { message, ..violation }
+                    .hint(self.suspect_missed_step_down(hint, server, term))
             }
             None => violation,
         })
@@ -313,8 +329,8 @@ impl Checkers {
             violation.message
         );
         Violation { message, ..violation }.hint(Part::AcceptingCommands.advise(
-            "That function must check the role, read the term and append the entry without \
-             releasing the lock",
+            "the function that starts agreement, which must check the role and append the entry \
+             under one lock",
         ))
     }
 
@@ -331,9 +347,19 @@ impl Checkers {
         command: u64,
     ) -> SafetyResult {
         let Position { index, term } = position;
+        // The AppendEntries handler can change a leader's log only if a request has arrived.
+        let is_undisturbed = self.sees_all_requests()
+            && self.candidates.get(&(term, server)).is_some_and(|candidacy| {
+                self.servers[server].last_append_at < Some(candidacy.started_at)
+            });
+        let hint = || {
+            Hint::from(Part::AcceptingCommands)
+                .or_at((!is_undisturbed).then_some(Part::StoringEntries))
+        };
         let overwrite_error = |action: String| {
             let message = format!("server {server}, the leader of term {term}, {action}");
             Err(Violation::new(LeaderAppendOnly, message)
+                .hint(hint())
                 .servers([server])
                 .terms([term])
                 .index(index))
@@ -386,13 +412,19 @@ impl Checkers {
             Some(_) | None => {}
         }
         let (server, log) = (leader.server, leader.log.end);
+        // A vote request can hide an entry only if the server has received that entry.
+        let may_hide_entry = self.servers[server].possible_entries.may_contain(committed)
+            || !self.sees_all_requests();
+        let hint = Hint::from(Part::Voting)
+            .or_at(may_hide_entry.then_some(Part::RequestingVotes))
+            .or_at([Part::StoringEntries]);
         let message = format!(
             "server {server} is the leader of term {term}, but lacks the entry at {committed}, \
              which was committed in an earlier term. The leader's log {}",
             log.as_end()
         );
         Err(Violation::new(LeaderCompleteness, message)
-            .hint(Hint::at([Part::Voting, Part::RequestingVotes, Part::StoringEntries]))
+            .hint(hint)
             .servers([server])
             .terms([term, committed.term])
             .index(committed.index))

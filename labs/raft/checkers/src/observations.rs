@@ -345,9 +345,10 @@ impl Checkers {
     /// unknown.
     pub fn has_applied_up_to(&mut self, incarnation: Incarnation, index: Option<LogIndex>) {
         if self.lives(incarnation) {
-            self.servers[incarnation.server].refusals_in_snapshot = 0;
-            self.servers[incarnation.server].last_applied =
-                index.map(|index| (index, self.history.now));
+            let state = &mut self.servers[incarnation.server];
+            state.refusals_in_snapshot = 0;
+            state.last_applied = index.map(|index| (index, self.history.now));
+            state.max_applied = state.max_applied.max(index.unwrap_or(0));
         }
     }
 

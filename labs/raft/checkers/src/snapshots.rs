@@ -9,7 +9,7 @@
 //! servers install a snapshot only after they have replied. No commit depends on the reply, because
 //! the entries of a snapshot are already committed.
 
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Explanation, Part};
 
 use crate::{LogIndex, ServerId, Term, range};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -121,9 +121,13 @@ impl Checkers {
                     "{claim}, but a majority stores an entry of term {term} at that index \
                      (§7)"
                 );
-                let hint = Hint::from(Part::TakingSnapshots)
+                let hint = Part::TakingSnapshots
+                    .advise("which last included term a server stores when it takes a snapshot")
                     .prefer(is_sent.then_some(Part::SendingSnapshots))
-                    .advise("Check where the snapshot's last included term comes from");
+                    .advise(
+                        Part::SendingSnapshots,
+                        "which last included term the leader sends with a snapshot",
+                    );
                 let violation = Violation::new(LogMatching, message).hint(hint);
                 violation.terms([last.term, term]).index(last.index)
             }

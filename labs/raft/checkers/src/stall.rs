@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use protocol::hint::{Explanation, Hint, Part};
+use protocol::hint::{Explanation, Part};
 
 use crate::server::Leader;
 use crate::{Checkers, LogIndex, ServerId, Term};
@@ -139,10 +139,9 @@ impl Checkers {
                         "the {method} handler of server {server} has not returned for {:.1} s",
                         self.elapsed_since(since).as_secs_f64()
                     ),
-                    Hint::from(Part::Locking).or_at([handler]).advise(
-                        "The handler blocks, for example on a lock that another thread holds \
-                         during an RPC",
-                    ),
+                    Part::Locking
+                        .advise("any lock that a thread holds while it waits, as for an RPC")
+                        .or_at([handler]),
                 )
             })
         })

@@ -22,7 +22,7 @@ const STUCK_ATTEMPTS: u32 = 5;
 /// The time after which a leader should have resent a snapshot that got no reply.
 const RESEND_DEADLINE: Duration = Duration::from_secs(1);
 pub(crate) const DISCARD_CONFLICTING_LOG: &str =
-    "The log must be discarded unless it contains the snapshot's last entry (Figure 13, rule 7)";
+    "the InstallSnapshot handler, which must discard a conflicting log";
 
 /// A summary of the snapshots that a server has received since it last accepted an AppendEntries.
 #[derive(Clone, Copy, Debug)]
@@ -223,8 +223,10 @@ impl Checkers {
                     "Server {to} acknowledged the snapshot and restarted. Since then, it rejects \
                      the entries after index {refused_prev_index}"
                 ),
-                Hint::at([Part::Saving, Part::InstallingSnapshots])
-                    .advise("The handler must persist the snapshot before it replies (Figure 13)"),
+                Hint::at([Part::Saving, Part::InstallingSnapshots]).advise(
+                    Part::InstallingSnapshots,
+                    "the InstallSnapshot handler, which must persist before it replies",
+                ),
             )
         } else if refusals >= STUCK_ATTEMPTS && refused_prev_index > install.last.index {
             if was_acknowledged {

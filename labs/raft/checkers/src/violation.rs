@@ -81,14 +81,19 @@ impl Violation {
     /// The property's hint omits saving, because only a restart can reveal a mistake there.
     pub(crate) fn hint_of_check(&self) -> Hint {
         let usual_parts = self.property.parts().iter().filter(|part| **part != Part::Saving);
-        let advice = match self.property {
-            Property::OneVoteATerm => "A server may clear its vote only when its term increases",
-            Property::ElectionRestriction => {
-                "A voter must compare the terms of the last entries, and only then the log lengths"
-            }
-            _ => "",
+        let hint = Hint::at(usual_parts);
+        let hint = match self.property {
+            Property::OneVoteATerm => hint.advise(
+                Part::ChangingTerms,
+                "where a server clears its vote, which only a higher term allows",
+            ),
+            Property::ElectionRestriction => hint.advise(
+                Part::Voting,
+                "the RequestVote handler, which must compare last terms, then lengths",
+            ),
+            _ => hint,
         };
-        self.hint.as_deref().cloned().unwrap_or_else(|| Hint::at(usual_parts).advise(advice))
+        self.hint.as_deref().cloned().unwrap_or(hint)
     }
 
     pub(crate) fn applied_before(self, index: LogIndex) -> Self {

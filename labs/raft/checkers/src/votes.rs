@@ -2,7 +2,7 @@
 
 use crate::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
 use protocol::cluster::Incarnation;
-use protocol::hint::{Hint, Part};
+use protocol::hint::Part;
 use raft_trace::Property::{
     AcknowledgedEntriesStay, ElectionRestriction, ElectionSafety, OneVoteATerm,
     StaleTermsAreRefused,
@@ -13,6 +13,7 @@ use super::history::EventKind;
 use super::server::{Candidate, TimerRestart, Vote};
 use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
+use crate::held_log::KEEP_MATCHING_ENTRIES;
 use crate::traffic::Position;
 
 impl Checkers {
@@ -119,9 +120,10 @@ impl Checkers {
                  server {voter} was already in term {}",
                 terms_before.highest
             );
-            let finding = Violation::new(StaleTermsAreRefused, message)
-                .servers([voter, candidate])
-                .hint(Part::Voting.advise("A handler must refuse an old term"));
+            let finding =
+                Violation::new(StaleTermsAreRefused, message).servers([voter, candidate]).hint(
+                    Part::Voting.advise("the RequestVote handler, which must refuse an old term"),
+                );
             let earlier = self.servers[voter].votes.get(&term);
             let is_new = earlier.is_none_or(|vote| vote.candidate != candidate);
             self.fail_or_warn(
@@ -259,16 +261,20 @@ impl Checkers {
             return Ok(());
         };
         let state = &self.servers[voter];
+        let compares_logs = self.has_refused_similar_log(last, held);
         let is_explained = state.held_log.shortest_append.is_some_and(|cut| !is_newer(cut));
         if let Some(cut) = state.held_log.describe_truncation(held.index).filter(|_| is_explained) {
             let message = format!(
                 "server {voter} had acknowledged {held}, but voted in term {term} for server \
-                 {candidate}, whose log {}. The voter either lost that entry or does not compare \
-                 logs. {cut}",
+                 {candidate}, whose log {}. {cut}",
                 last.as_end()
             );
             return Err(Violation::new(AcknowledgedEntriesStay, message)
-                .hint(Hint::at([Part::StoringEntries, Part::Voting]))
+                .hint(
+                    Part::StoringEntries
+                        .advise(KEEP_MATCHING_ENTRIES)
+                        .or_at((!compares_logs).then_some(Part::Voting)),
+                )
                 .servers([voter, candidate])
                 .terms([held.term, term])
                 .index(held.index));
@@ -279,9 +285,10 @@ impl Checkers {
              the voter's log was more up to date: the voter had acknowledged {held}{restarted}",
             last.as_end()
         );
-        Err(Violation::new(ElectionRestriction, message)
+        let violation = Violation::new(ElectionRestriction, message)
             .servers([voter, candidate])
             .terms([term])
-            .index(held.index))
+            .index(held.index);
+        Err(if compares_logs { violation.hint(Part::StoringEntries) } else { violation })
     }
 }

@@ -95,7 +95,7 @@ fn election_explanation_ignores_the_high_term_of_a_disconnected_server() {
     let explanation = cluster.0.why_nobody_leads(&[0, 1], Duration::from_millis(5));
     assert_explains(
         explanation,
-        "in the only election, a server refused its vote, although it had not voted in that term",
+        "in the only election, a server that had not voted refused an up-to-date candidate",
     );
 }
 
@@ -104,10 +104,7 @@ fn checker_explains_elections_lost_to_refused_or_unsent_vote_requests() {
     let mut cluster = Cluster::new();
     cluster.request_votes(0, 1, EMPTY_LOG).unwrap();
     cluster.refuse_vote(1, 0, 1, 0);
-    assert_explains(
-        cluster.0.elections_after(0),
-        "Most recently, server 1 refused server 0 in term 1",
-    );
+    assert_explains(cluster.0.elections_after(0), "(server 1 refused server 0 in term 1");
     // Server 1 is also a candidate in term 1, so it refused because it had voted for itself.
     cluster.request_votes(1, 1, EMPTY_LOG).unwrap();
     assert_explains(cluster.0.elections_after(0), "one election was held, but no candidate won");
@@ -137,7 +134,7 @@ fn explanation_does_not_blame_the_term_of_a_voter_if_the_candidate_skipped_terms
     let mut cluster = Cluster::new();
     cluster.request_votes(0, 6, EMPTY_LOG).unwrap();
     cluster.refuse_vote(1, 0, 6, 1);
-    assert_explains(cluster.0.elections_after(0), "A new term must clear votedFor");
+    assert_explains(cluster.0.elections_after(0), "a new term, which must clear votedFor");
 }
 
 #[test]

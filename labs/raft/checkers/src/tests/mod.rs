@@ -10,6 +10,7 @@ mod forwarding;
 mod liberties;
 mod logs;
 mod misreadings;
+mod narrowing;
 mod opaque;
 mod snapshots;
 

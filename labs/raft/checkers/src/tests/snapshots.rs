@@ -86,7 +86,7 @@ fn error_for_a_candidate_with_an_empty_log_mentions_snapshots() {
     cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
     let lost = cluster.request_votes(2, 2, EMPTY_LOG).expect_err("it is wrong");
     let message = cluster.0.failure(&lost).full_message();
-    assert!(message.contains("If a snapshot has replaced the whole log"), "{message}");
+    assert!(message.contains("if a snapshot replaced the log"), "{message}");
 }
 
 #[test]
