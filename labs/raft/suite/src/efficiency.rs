@@ -77,7 +77,7 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
             &IDLE_RPCS,
             format!(
                 "expected idle servers to send at most {max_rpcs} RPCs in {} s, but they sent \
-                 {idle}. Send fewer RPCs, for example by sending heartbeats less often",
+                 {idle}",
                 election_time().as_secs_f64()
             ),
         ));

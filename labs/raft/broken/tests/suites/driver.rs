@@ -49,8 +49,7 @@ const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
         "refuses-logs-like-its-own",
         "part1/election-no-failure",
         "2. Wait for a leader",
-        "expected a leader among servers 0, 1 and 2, but no connected server claimed to be the \
-         leader in 10 checks over ",
+        "expected a leader among servers 0, 1 and 2, but no server claimed to be the leader for ",
     ),
     (
         "elected-by-a-minority",
@@ -105,8 +104,7 @@ const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
         "refuses-logs-like-its-own",
         "part2/consensus-no-failure",
         "2. Commit",
-        "expected 5 servers to apply command 100 within 10.0 s. The test submitted the command to \
-         servers 0, 1, 2, 3 and 4, but no server accepted it",
+        "expected 5 servers to apply command 100 within 10.0 s, but no server accepted it",
     ),
     ("sends-heartbeats-too-often", "part2/rpc-efficiency", "", " RPCs "),
     (
@@ -145,19 +143,11 @@ const VIOLATED_REQUIREMENTS: &[(&str, &str, Requirement, &str)] = &[
         (FailureKind::Check, Some("few heartbeats")),
         "expected at most 10 requests per second from leader ",
     ),
-    // The next two cases check the same message, before and after the times that vary with the
-    // seed.
     (
         "refuses-logs-like-its-own",
         "4b/basic-agree",
         (FailureKind::Liveness, Some("new leader in time")),
-        "expected a new leader within 5 s, but the majority has had no leader since 0.0",
-    ),
-    (
-        "refuses-logs-like-its-own",
-        "4b/basic-agree",
-        (FailureKind::Liveness, Some("new leader in time")),
-        "servers 0, 1 and 2 have been running and connected on a reliable network",
+        "expected a new leader within 5 s, but servers 0, 1 and 2 have had no leader since 0.0",
     ),
     (
         "start-asks-another-server",

@@ -90,12 +90,15 @@ impl Cluster {
         if committed.servers.len() >= min_servers {
             return Ok(committed.command);
         }
-        Err(self.ctx().overdue(self.unapplied_reason(index, &committed, since).prefixed(format!(
-            "expected {} to apply the entry at index {index}. After {:.1} s, {}",
-            format_server_count(min_servers),
-            start_time.elapsed().as_secs_f64(),
-            committed.describe(&self.connected()),
-        ))))
+        let reason = self.unapplied_reason(index, &committed, since);
+        let waited = start_time.elapsed().as_secs_f64();
+        let outcome = match reason.hint {
+            Some(_) => format!(" within {waited:.1} s"),
+            None => format!(". After {waited:.1} s, {}", committed.describe(&self.connected())),
+        };
+        let servers = format_server_count(min_servers);
+        let expected = format!("expected {servers} to apply the entry at index {index}{outcome}");
+        Err(self.ctx().overdue(reason.prefixed(expected)))
     }
 
     /// Returns a suffix for a failure message that explains why the remaining servers have not
@@ -196,7 +199,7 @@ impl Cluster {
             ))));
         }
         let message = attempts.describe(self, since).prefixed(format!(
-            "expected {servers} to apply command {command} within {waited:.1} s. "
+            "expected {servers} to apply command {command} within {waited:.1} s"
         ));
         Err(self.ctx().overdue(message).distinguished_by(attempts.last.is_some()))
     }
@@ -315,8 +318,8 @@ impl Committed {
 }
 
 impl Attempts {
-    /// Describes the failed attempts for a failure message. `since` is the elapsed time of the run
-    /// when the first attempt began.
+    /// Returns the end of a failure message, which gives the reason for the failed attempts, or
+    /// else describes them. `since` is the elapsed time of the run when the first attempt began.
     fn describe(&self, cluster: &Cluster, since: Duration) -> Explanation {
         let connected = cluster.connected();
         let Some(Attempt { server, started: Started { index, term }, committed }) = &self.last
@@ -335,19 +338,20 @@ impl Attempts {
                 }
                 (reason, _) => reason,
             };
-            return reason.prefixed(format!(
-                "The test submitted the command to {}, but no server accepted it",
-                name_servers(&connected)
-            ));
+            return reason.prefixed(", but no server accepted it");
         };
+        let reason = cluster.unapplied_reason(*index, committed, since);
+        if reason.hint.is_some() {
+            return reason;
+        }
         let accepted = match self.accepted_count {
             1 => format!("Server {server} accepted the command"),
             n => format!("The command was accepted {n} times, most recently by server {server}"),
         };
-        let reason = cluster.unapplied_reason(*index, committed, since);
         let description = committed.describe(&connected);
-        reason
-            .prefixed(format!("{accepted} at index {index} in term {term}. So far, {description}"))
+        reason.prefixed(format!(
+            ". {accepted} at index {index} in term {term}. So far, {description}"
+        ))
     }
 }
 

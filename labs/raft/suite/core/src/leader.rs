@@ -32,8 +32,7 @@ impl Cluster {
         let start_time = Instant::now();
         let since = labrt::world::elapsed();
         let mut statuses = Vec::new();
-        let tries = MAX_LEADER_POLLS.count();
-        for _ in 0..tries {
+        for _ in 0..MAX_LEADER_POLLS.count() {
             let pause = labrt::rand::rng().random_range(POLL_DELAY_MS);
             thread::sleep(Duration::from_millis(pause));
             statuses = self.connected_statuses();
@@ -46,11 +45,11 @@ impl Cluster {
             [server] => format!("server {server} to become the leader"),
             servers => format!("a leader among {}", name_servers(servers)),
         };
-        Err(self.ctx().overdue(self.no_leader_reason(since).prefixed(format!(
-            "expected {expected}, but no connected server claimed to be the leader in {tries} \
-             checks over {:.1} s ({})",
+        let reason = self.no_leader_reason(since);
+        let terms = terms_unless_explained(&statuses, &reason);
+        Err(self.ctx().overdue(reason.prefixed(format!(
+            "expected {expected}, but no server claimed to be the leader for {:.1} s{terms}",
             start_time.elapsed().as_secs_f64(),
-            format_terms(&statuses),
         ))))
     }
 
@@ -104,11 +103,11 @@ impl Cluster {
         if current == leader {
             return Ok(());
         }
-        let reason = self.lab().observers.safety.explain_candidacy(current);
-        Err(self.ctx().overdue(reason_suffix(reason).prefixed(format!(
-            "expected server {leader} to remain the leader, but server {current} is now the leader \
-             ({})",
-            format_terms(&self.connected_statuses()),
+        let reason = reason_suffix(self.lab().observers.safety.explain_candidacy(current));
+        let terms = terms_unless_explained(&self.connected_statuses(), &reason);
+        Err(self.ctx().overdue(reason.prefixed(format!(
+            "expected server {leader} to remain the leader, but server {current} is now the \
+             leader{terms}"
         ))))
     }
 
@@ -184,6 +183,12 @@ impl Cluster {
 /// no candidate won". Returns an empty explanation for `None`.
 pub(super) fn reason_suffix(reason: Option<Explanation>) -> Explanation {
     reason.map_or_default(|reason| reason.prefixed(". Hint: "))
+}
+
+/// Formats the term of each server in parentheses. Returns an empty string if `reason` explains the
+/// failure.
+fn terms_unless_explained(statuses: &[ServerStatus], reason: &Explanation) -> String {
+    if reason.facts.is_empty() { format!(" ({})", format_terms(statuses)) } else { String::new() }
 }
 
 /// Formats the term of each server, such as "server 0 is in term 7, server 2 is in term 8".

@@ -11,7 +11,7 @@ use labkit::cluster::Incarnation;
 use labrt::channel::Receiver;
 use labrt::thread;
 use labrt::time::Duration;
-use protocol::hint::{Hint, Part};
+use protocol::hint::Part;
 use protocol::trace::TraceEvent;
 use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
@@ -253,8 +253,9 @@ impl AppliedState {
         // not see those entries.
         if data.is_some() && index > 0 && self.log.at(index).is_none() {
             let detail = ", but no server has applied the snapshot's index yet".to_owned();
-            let hint = Hint::at([Part::TakingSnapshots, Part::SendingSnapshots])
-                .advise("A snapshot must keep the index that the service passed with its data");
+            let hint = Part::TakingSnapshots
+                .advise("how a server takes a snapshot, which must keep the service's index")
+                .or_at([Part::SendingSnapshots]);
             return violation(Property::CommitRule, detail).map_err(|error| error.hint(hint));
         }
         let commands = || self.log.commands().take(index as usize);
@@ -270,8 +271,9 @@ impl AppliedState {
                       to the snapshot's index"
                     .to_owned(),
             };
-            let hint = Hint::at([Part::TakingSnapshots, Part::Saving])
-                .advise("A snapshot's data must always stay together with its index");
+            let hint = Part::TakingSnapshots
+                .advise("how a server takes a snapshot, whose data must stay with its index")
+                .or_at([Part::Saving]);
             return violation(Property::StateMachineSafety, detail)
                 .map_err(|error| error.hint(hint));
         }

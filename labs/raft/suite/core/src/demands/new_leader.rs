@@ -147,15 +147,11 @@ impl NewLeaderTimer {
             return None;
         }
         Some(format!(
-            "expected a new leader within {0} s, but the majority has had no leader since {3}. \
-             Since {2}, {1} have been running and connected on a reliable network. At {4}, none of \
-             these servers had answered an AppendEntries of the latest term ({5})",
+            "expected a new leader within {} s, but {} have had no leader since {} on a reliable \
+             network",
             self.timeout.as_secs_f64(),
             name_servers(&connectivity.available_servers()),
-            Seconds(connectivity.changed_at()),
             Seconds(since),
-            Seconds(now),
-            self.latest_term,
         ))
     }
 }
@@ -239,10 +235,8 @@ mod tests {
         fixture.vote(0, 1, 4);
         assert_eq!(
             fixture.advance(2).unwrap(),
-            "expected a new leader within 5 s, but the majority has had no leader since 0.000 s. \
-             Since 0.000 s, servers 0, 1 and 2 have been running and connected on a reliable \
-             network. At 5.001 s, none of these servers had answered an AppendEntries of the \
-             latest term (4)"
+            "expected a new leader within 5 s, but servers 0, 1 and 2 have had no leader since \
+             0.000 s on a reliable network"
         );
     }
 
@@ -255,7 +249,7 @@ mod tests {
         fixture.append(0, 1, 3, 4);
         assert_eq!(fixture.advance(5_000), None);
         let message = fixture.advance(1).expect("nobody leads term 4");
-        assert!(message.contains("no leader since 20.000 s. Since 0.000 s,"), "{message}");
+        assert!(message.contains("no leader since 20.000 s"), "{message}");
         fixture.append(2, 1, 4, 4);
         assert_eq!(fixture.advance(20_000), None);
         assert_eq!(fixture.timer.property_check().checks, 2);
