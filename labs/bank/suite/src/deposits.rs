@@ -109,7 +109,7 @@ const DEPOSIT_AMOUNT: Amount = 100;
 /// The hint for a failure in which too many or too few calls report that the balance has reached
 /// the threshold.
 const COMPARISON_ADVICE: &str = "`deposit_and_compare`, which must add and compare under one lock \
- and test for `balance >= threshold`";
+    and test for `balance >= threshold`";
 
 fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
     let (accounts, deposits) = by_clock((10, 100), (16, 40));

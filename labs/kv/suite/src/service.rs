@@ -190,11 +190,13 @@ impl Service {
             (None, Some(leader)) => {
                 let facts =
                     format!("{message}. The leader, server {leader}, has committed its whole log");
+                let advice = "how a handler waits for its command, which must end even at a \
+                              deposed leader or for a repeated request";
+                let retry_advice = "how a client retries, which must include the other servers";
                 let hint = Part::AnsweringWrites
- .advise("how a handler waits for its command, which must end even at a deposed leader or for a \
-  repeated request")
- .or_at([Part::Retrying, Part::Applying])
- .advise(Part::Retrying, "how a client retries, which must include the other servers");
+                    .advise(advice)
+                    .or_at([Part::Retrying, Part::Applying])
+                    .advise(Part::Retrying, retry_advice);
                 Explanation::new(facts, hint)
             }
             (None, None) => Explanation::without_hint(message),

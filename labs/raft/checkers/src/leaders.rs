@@ -185,12 +185,9 @@ impl Checkers {
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
                 let message = format!("{actual}, but sent an AppendEntries with term {term}");
-                let hint = Part::SendingEntries
-                    .advise(
-                        "the loop that sends heartbeats, which \
-                 must check the role and read the term under one lock",
-                    )
-                    .or_at([Part::ChangingTerms]);
+                let advice = "the loop that sends heartbeats, which must check the role and read \
+                              the term under one lock";
+                let hint = Part::SendingEntries.advise(advice).or_at([Part::ChangingTerms]);
                 Violation { message, ..violation }
                     .hint(self.suspect_missed_step_down(hint, server, term))
             }
