@@ -84,7 +84,7 @@ fn student_cannot_fake_the_verdict_of_the_course_test_script() {
     let crash = "the job did not survive its workers; crash test: FAIL";
     assert_eq!(failure_summary(&report, "mr/crash"), json!([crash, "mrmain/test-mr.sh:61"]));
     assert!(details("mr/crash").contains("`timeout` ended ../node after 2m30s"), "{report:#}");
-    for lost_task in ["exited with code 1 at", "give that task to another worker"] {
+    for lost_task in ["exited with code 1 at", "gives an overdue task to another worker"] {
         assert!(details("mr/crash").contains(lost_task), "{report:#}");
     }
 }

@@ -338,7 +338,7 @@ fn acknowledged_but_uncommitted_write_is_explained_without_a_later_read() {
     });
     assert_eq!(tape.explanation(), "", "the put has not succeeded yet");
     tape.finish(CLERK, call, &[]);
-    tape.assert_explained(&["but no server ever applied it", "the index alone"]);
+    tape.assert_explained(&["but no server ever applied it", "at its index is its own"]);
 }
 
 #[test]
@@ -351,7 +351,7 @@ fn committed_write_that_never_returns_is_explained_after_a_long_wait() {
             assert_eq!(tape.explanation(), "");
         }
     }
-    tape.assert_explained(&["an append never returned", "wake the waiting handler", "58 times"]);
+    tape.assert_explained(&["an append never returned", "must still wake its handler", "58 times"]);
 }
 
 #[test]
@@ -378,7 +378,7 @@ fn explanation_uses_the_raft_logs_to_find_why_a_write_is_missing() {
     tape.read_key(100, "a");
     tape.assert_explained(&[
         "an append was lost",
-        "the index alone",
+        "at its index is its own",
         "another command was committed",
     ]);
 }
@@ -393,7 +393,11 @@ fn read_whose_log_entry_was_replaced_is_explained_as_a_stale_read() {
         tape.apply_write(110, 1, "a");
     });
     tape.finish(CLERK, call, &[json!("")]);
-    tape.assert_explained(&["a read returned an old value", "the index alone", "added the read"]);
+    tape.assert_explained(&[
+        "a read returned an old value",
+        "at its index is its own",
+        "added the read",
+    ]);
 }
 
 #[test]
@@ -471,7 +475,7 @@ fn resent_put_is_blamed_instead_of_a_rival_that_was_correctly_rejected() {
         tape.request(CLERK + 1, SINGLE_SERVER, &json!("k"), |_| {});
         tape.finish(CLERK + 1, resent, &[json!("ErrVersion")]);
         tape.operation(SINGLE_SERVER, &json!(["Get", ["k"], ["mine", 2, "OK"]]));
-        tape.assert_explained(&["client 2 sent the put 2 times", "must become `ErrMaybe`"]);
+        tape.assert_explained(&["client 2 sent the put 2 times", "is `ErrMaybe` after a resend"]);
     }
 }
 
@@ -555,7 +559,7 @@ fn client_that_tries_only_one_server_is_blamed_if_another_server_leads() {
     (0..30).for_each(|_| tape.lose_request());
     assert_eq!(tape.explanation(), "");
     tape.call((110, 120), "AppendEntries", json!({"Term": 1}), json!({"Term": 1}));
-    tape.assert_explained(&["tries only server 0", "must try the other servers"]);
+    tape.assert_explained(&["tries only server 0", "must include the other servers"]);
 }
 
 #[test]

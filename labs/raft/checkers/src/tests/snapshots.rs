@@ -115,6 +115,6 @@ fn hint_names_snapshots_only_for_an_entry_that_a_snapshot_can_have_shifted() {
         cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &terms, 2), true).unwrap();
         let lost = cluster.request_votes(2, 2, position(log_end - 1, 1)).expect_err("it is wrong");
         let message = cluster.0.failure(&lost).full_message();
-        assert_eq!(message.contains("how a server takes a snapshot"), is_named, "{message}");
+        assert_eq!(message.contains("remain after the snapshot"), is_named, "{message}");
     }
 }
