@@ -240,14 +240,17 @@ fn hint_for_a_duplicate_append_considers_snapshots_and_shard_moves() {
     plain.record(b'A', (110, 0), 0, &[snapshot.to_string()]);
     plain.read_key(110, "abb");
     plain.assert_explained(&[
-        "A snapshot must contain the duplicate table",
+        "snapshot, which must contain the duplicate table",
         "index 2 to server 1 (raft 7)",
     ]);
 
     let mut moved = two_groups();
     moved.replicated_write("Append", "b", &[(100, 2), (200, 1)]);
     moved.read_key(200, "abb");
-    moved.assert_explained(&["The duplicate table must move", "index 1 of raft 8"]);
+    moved.assert_explained(&[
+        "shard moves, which must include the duplicate table",
+        "index 1 of raft 8",
+    ]);
 }
 
 #[test]
@@ -335,7 +338,7 @@ fn acknowledged_but_uncommitted_write_is_explained_without_a_later_read() {
     });
     assert_eq!(tape.explanation(), "", "the put has not succeeded yet");
     tape.finish(CLERK, call, &[]);
-    tape.assert_explained(&["but no server ever applied it", "the index alone"]);
+    tape.assert_explained(&["but no server ever applied it", "at its index is its own"]);
 }
 
 #[test]
@@ -348,7 +351,7 @@ fn committed_write_that_never_returns_is_explained_after_a_long_wait() {
             assert_eq!(tape.explanation(), "");
         }
     }
-    tape.assert_explained(&["an append never returned", "wake the waiting handler", "58 times"]);
+    tape.assert_explained(&["an append never returned", "must still wake its handler", "58 times"]);
 }
 
 #[test]
@@ -375,7 +378,7 @@ fn explanation_uses_the_raft_logs_to_find_why_a_write_is_missing() {
     tape.read_key(100, "a");
     tape.assert_explained(&[
         "an append was lost",
-        "the index alone",
+        "at its index is its own",
         "another command was committed",
     ]);
 }
@@ -390,7 +393,11 @@ fn read_whose_log_entry_was_replaced_is_explained_as_a_stale_read() {
         tape.apply_write(110, 1, "a");
     });
     tape.finish(CLERK, call, &[json!("")]);
-    tape.assert_explained(&["a read returned an old value", "the index alone", "added the read"]);
+    tape.assert_explained(&[
+        "a read returned an old value",
+        "at its index is its own",
+        "added the read",
+    ]);
 }
 
 #[test]
@@ -468,7 +475,7 @@ fn resent_put_is_blamed_instead_of_a_rival_that_was_correctly_rejected() {
         tape.request(CLERK + 1, SINGLE_SERVER, &json!("k"), |_| {});
         tape.finish(CLERK + 1, resent, &[json!("ErrVersion")]);
         tape.operation(SINGLE_SERVER, &json!(["Get", ["k"], ["mine", 2, "OK"]]));
-        tape.assert_explained(&["client 2 sent the put 2 times", "must become `ErrMaybe`"]);
+        tape.assert_explained(&["client 2 sent the put 2 times", "is `ErrMaybe` after a resend"]);
     }
 }
 
@@ -498,7 +505,8 @@ fn changed_field_beside_a_stable_request_id_does_not_clear_the_server() {
     tape.finish(CLERK, call, &[]);
     tape.read_key(100, "abb");
     tape.assert_explained(&[
-        "Look at how a server detects a repeated request, and at how a client",
+        "Look at how a server detects a repeated request",
+        ", and at how a client",
     ]);
 }
 
@@ -513,7 +521,7 @@ fn replaced_entry_of_a_concurrent_put_is_not_attributed_to_a_read() {
     });
     tape.request(CLERK, 110, &json!("k"), |_| {});
     tape.finish(CLERK, call, &[json!("")]);
-    tape.assert_explained(&["Look at how a server answers a read. "]);
+    tape.assert_explained(&["Look at how a server answers a read, which must go through the log"]);
 }
 
 #[test]
@@ -551,7 +559,7 @@ fn client_that_tries_only_one_server_is_blamed_if_another_server_leads() {
     (0..30).for_each(|_| tape.lose_request());
     assert_eq!(tape.explanation(), "");
     tape.call((110, 120), "AppendEntries", json!({"Term": 1}), json!({"Term": 1}));
-    tape.assert_explained(&["tries only server 0", "must try the other servers"]);
+    tape.assert_explained(&["tries only server 0", "must include the other servers"]);
 }
 
 #[test]
