@@ -1,6 +1,7 @@
 //! Converts one failure of a test to the data that the template `failure.html` displays.
 
 use protocol::FailureKind;
+use protocol::hint::Hint;
 use serde::Serialize;
 
 use super::citations::{LinkedLine, Linker};
@@ -23,8 +24,8 @@ pub(super) struct FailureView<'a> {
     message: LinkedLine,
     details: Vec<LinkedLine>,
     warnings: Vec<LinkedLine>,
-    /// The code that the student should look at.
-    hint: Option<LinkedLine>,
+    /// One sentence for each part of the code that the student should look at.
+    hint: Vec<LinkedLine>,
     step: Option<String>,
     location: Option<String>,
     /// Whether the details quote source code, so that their backticks must be shown as they are.
@@ -60,6 +61,7 @@ impl<'a> FailureView<'a> {
             details.push(format!("… {}", plural(omitted as u64, "more line")));
         }
         let explanation = group.explanation();
+        let hint = explanation.hint.iter().flat_map(Hint::sentences);
         let mut linker = Linker::new(loaded.map(|loaded| &loaded.timeline));
         Self {
             kind: group.kind,
@@ -68,7 +70,7 @@ impl<'a> FailureView<'a> {
             details: details.iter().map(|line| linker.link(line)).collect(),
             message: linker.link(&sanitize_line(&explanation.facts)),
             warnings: group.warnings.iter().map(|text| linker.link(&sanitize_line(text))).collect(),
-            hint: explanation.hint.map(|hint| linker.link(&sanitize_line(&hint.to_string()))),
+            hint: hint.map(|sentence| linker.link(&sanitize_line(&sentence))).collect(),
             step: group.step.as_deref().map(sanitize_line),
             location: group.location.as_deref().map(sanitize_line),
             quotes_source: group.kind == FailureKind::Style,

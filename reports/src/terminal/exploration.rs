@@ -49,9 +49,7 @@ fn print_violation(
     };
     page.line(&format!("{number}. {headline} ({frequency})"));
     page.wrapped(INDENT, &case.failure.message);
-    if let Some(hint) = hint::for_failure(&case.failure) {
-        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), &hint.to_string());
-    }
+    page.hint(INDENT, hint::for_failure(&case.failure).as_ref(), usize::MAX);
     if let Some(location) = &case.failure.location {
         page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::FailureKind;
+use protocol::hint::Hint;
 
 use super::Page;
 use super::brevity::FailureLimits;
@@ -144,24 +145,15 @@ pub(super) fn print_context(
     failure: &FailureGroup,
     limits: FailureLimits,
 ) {
-    let mut print = |label: &str, text: &str, max_lines: usize| {
-        let width = page.width.saturating_sub(indent + LABEL_WIDTH);
-        let text = wrap_at_most(text, width, max_lines).join("\n");
-        page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), &text);
-    };
     if let Some(location) = &failure.location {
-        print("at", location, usize::MAX);
+        page.labelled(indent, LABEL_WIDTH, ("at", TextStyle::Dim), location);
     }
     for warning in failure.warnings.iter().take(limits.warnings) {
-        print("warning", warning, limits.message_lines);
+        page.labelled_at_most(indent, "warning", warning, limits.message_lines);
     }
-    let hint = failure.explanation().hint;
-    let sentences = hint.iter().map(ToString::to_string).take(limits.hints);
-    for (index, sentence) in sentences.enumerate() {
-        print(if index == 0 { "look at" } else { "or at" }, &sentence, usize::MAX);
-    }
+    page.hint(indent, failure.explanation().hint.as_ref(), limits.hints);
     if let Some(step) = failure.step.as_ref().filter(|_| limits.step_lines > 0) {
-        print("step", step, limits.step_lines);
+        page.labelled_at_most(indent, "step", step, limits.step_lines);
     }
     print_details(page, indent, failure, limits.detail_lines);
     print_output(page, indent, failure, limits.output_lines);
@@ -259,6 +251,21 @@ fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lin
 }
 
 impl Page {
+    /// Prints `label`, and at most `max_lines` wrapped lines of `text` next to it.
+    fn labelled_at_most(&mut self, indent: usize, label: &str, text: &str, max_lines: usize) {
+        let lines = wrap_at_most(text, self.width.saturating_sub(indent + LABEL_WIDTH), max_lines);
+        self.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), &lines.join("\n"));
+    }
+
+    /// Prints the first `max_sentences` sentences of `hint`, each on a new line.
+    pub(super) fn hint(&mut self, indent: usize, hint: Option<&Hint>, max_sentences: usize) {
+        let sentences = hint.into_iter().flat_map(Hint::sentences).take(max_sentences);
+        for (index, sentence) in sentences.enumerate() {
+            let label = if index == 0 { "look at" } else { "or at" };
+            self.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), &sentence);
+        }
+    }
+
     /// Prints a labelled line like [`Page::labelled`], but does not wrap it, so that the user can
     /// copy the text. Prints nothing if `text` is `None`.
     pub(super) fn labelled_verbatim(

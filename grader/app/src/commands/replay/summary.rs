@@ -1,5 +1,6 @@
 //! Formats the result of a replayed run, and compares it with the failure in a report.
 
+use protocol::hint::Hint;
 use protocol::mark::Mark;
 use protocol::trace::hash;
 use protocol::{Clock, Failure, Observation, Record};
@@ -36,12 +37,12 @@ pub(super) fn describe_run(result: &RunResult, detail: Detail, screen: Screen) -
 
 fn describe_failure(failure: &Failure) -> Vec<String> {
     let facts = Failure { hint: None, ..failure.clone() }.headline();
-    let hint = reports::hint::for_failure(failure).map(|hint| hint.to_string());
-    let fields = [("at", &failure.location), ("look at", &hint), ("step", &failure.step)];
+    let hint = reports::hint::for_failure(failure);
     let mut lines = vec![format!("failed: {facts}")];
-    for (label, value) in fields {
-        lines.extend(value.iter().map(|value| format!("  {label}: {value}")));
-    }
+    lines.extend(failure.location.iter().map(|location| format!("  at: {location}")));
+    let sentences = hint.iter().flat_map(Hint::sentences);
+    lines.extend(sentences.map(|sentence| format!("  look at: {sentence}")));
+    lines.extend(failure.step.iter().map(|step| format!("  step: {step}")));
     lines.extend(failure.details.iter().map(|line| format!("  {line}")));
     lines
 }
