@@ -288,6 +288,8 @@ pub(super) fn should_optimize() -> bool {
 ///   they would cost more time than they save.
 /// - Overflow checks are on, as under `cargo test`, so that an overflow in an index calculation
 ///   panics.
+/// - LLVM does not merge the calls that panic. After such a merge, a backtrace cannot tell which
+///   line of a function has led to the panic.
 pub(super) fn flags(edition: &str) -> Vec<OsString> {
     let flags = [
         ["-C", if should_optimize() { "opt-level=2" } else { "opt-level=0" }],
@@ -297,6 +299,8 @@ pub(super) fn flags(edition: &str) -> Vec<OsString> {
         ["-C", "codegen-units=2"],
         ["-C", "debuginfo=line-tables-only"],
         ["-C", "overflow-checks=on"],
+        ["-C", "llvm-args=-enable-tail-merge=false"],
+        ["-C", "llvm-args=-simplifycfg-merge-compatible-invokes=false"],
         // Allow deprecated names, so that an update that deprecates a name does not break code with
         // `#![deny(warnings)]`.
         ["-A", "deprecated"],
