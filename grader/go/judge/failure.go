@@ -254,7 +254,7 @@ func (left remains) crashed(all []goroutine) *failure {
 		why = left.late()
 	}
 	if why.Kind == "deadlock" || why.Kind == "time-limit" {
-		why.Location, why.Details = placeOfTest(all), waits(all)
+		why.Location, why.Details = placeOfTest(all), waits(withoutSleepers(all))
 	}
 	return why
 }
@@ -339,6 +339,18 @@ func waits(all []goroutine) []string {
 			fmt.Sprintf("… and goroutines at %d more places, which the run's log lists", omitted))
 	}
 	return lines
+}
+
+// withoutSleepers leaves out the student's goroutines that only sleep. A goroutine stays if the
+// test has called it, or if it may hold a lock that another goroutine waits for.
+func withoutSleepers(all []goroutine) []goroutine {
+	return slices.DeleteFunc(slices.Clone(all), func(one goroutine) bool {
+		mayWaitForIt := func(other goroutine) bool {
+			return other.lockRank() == 1 && (other.lock.holder == "" || other.lock.holder == one.id)
+		}
+		isStudents := one.frames[len(one.frames)-1].isStudents
+		return one.state == "sleep" && isStudents && !slices.ContainsFunc(all, mayWaitForIt)
+	})
 }
 
 // placeOfTest returns where the test itself is.

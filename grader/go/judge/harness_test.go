@@ -128,6 +128,18 @@ func TestStudentGoroutinesAreListedBeforeTesterGoroutines(t *testing.T) {
 	}
 }
 
+func TestSleepingGoroutineIsListedOnlyIfItHoldsALock(t *testing.T) {
+	tick := []frame{{"raft.tick", "raft.go:2", true}}
+	kept := withoutSleepers([]goroutine{
+		{id: "1", state: "sleep", frames: tick},
+		{id: "2", state: "sleep", frames: tick},
+		{id: "3", state: "sync.Mutex.Lock", frames: tick, lock: lockWait{holder: "2"}},
+	})
+	if len(kept) != 2 || kept[0].id != "2" {
+		t.Errorf("%+v", kept)
+	}
+}
+
 func TestFatalMessageWithSeveralLinesIsJoined(t *testing.T) {
 	read := newOutput(io.Discard)
 	text := "Fatal: expected:\na\nreceived:\nb\n    lab/kv/kv_test.go:8\nother output\n"
