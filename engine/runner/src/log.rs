@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use confine::Job;
-use protocol::trace::stderr::{OVERFLOW, Panic};
+use protocol::trace::stderr::{FRAME_PREFIX, OVERFLOW, Panic};
 
 /// The first and last bytes of a process's output, and the number of bytes that were omitted
 /// between them.
@@ -72,16 +72,18 @@ impl Log {
         std::fs::write(path, self.to_bytes())
     }
 
-    /// Returns the last `lines` non-blank lines of the output, in their original order.
+    /// Returns the last `lines` non-blank lines of the output, in their original order. Rust's
+    /// backtraces are left out, because they would displace all other lines.
     pub fn last_lines(&self, lines: usize) -> Vec<String> {
         let text = self.text();
-        let mut last: Vec<_> = (text.lines().rev())
-            .filter(|line| !line.trim().is_empty())
-            .take(lines)
-            .map(str::to_owned)
-            .collect();
-        last.reverse();
-        last
+        let mut is_in_backtrace = false;
+        let is_shown = |line: &&str| {
+            is_in_backtrace =
+                line.ends_with("stack backtrace:") || is_in_backtrace && continues_backtrace(line);
+            !is_in_backtrace && !line.contains(FRAME_PREFIX) && !line.trim().is_empty()
+        };
+        let shown: Vec<&str> = text.lines().filter(is_shown).collect();
+        shown[shown.len().saturating_sub(lines)..].iter().map(|line| (*line).to_owned()).collect()
     }
 
     /// Returns the error message of the sandbox launcher, if the launcher failed to start the
@@ -124,6 +126,14 @@ impl Log {
 
 /// The start of the standard library's message about a failed memory allocation.
 const ALLOCATION_ERROR_PREFIX: &str = "memory allocation of ";
+
+/// Returns whether `line` can be part of a backtrace that the standard library prints with
+/// `RUST_BACKTRACE=1`. The judge may have put the name of a process in front of the line.
+fn continues_backtrace(line: &str) -> bool {
+    line.starts_with("  ")
+        || line.contains(":   ")
+        || line.contains("note: Some details are omitted")
+}
 
 /// Returns whether the location of `panic` is in the standard library instead of in the program.
 fn is_in_std(panic: &Panic) -> bool {
@@ -186,6 +196,14 @@ mod tests {
         assert_eq!(log.failed_allocation(), None);
         log.push(b"memory allocation of 7 bytes failed\nmore\n");
         assert_eq!(log.failed_allocation().unwrap(), "memory allocation of 7 bytes failed");
+    }
+
+    #[test]
+    fn last_lines_leaves_out_a_backtrace() {
+        let mut log = Log::new(1000);
+        log.push(b"boom\nstack backtrace:\n   0: mine::tick\n             at src/lib.rs:3:4\n");
+        log.push(b"note: Some details are omitted, run with `RUST_BACKTRACE=full`\nbye\n  now\n");
+        assert_eq!(log.last_lines(9), ["boom", "bye", "  now"]);
     }
 
     #[test]

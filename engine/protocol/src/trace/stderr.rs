@@ -6,6 +6,9 @@ use std::fmt;
 /// The prefix of every line that the runtime prints.
 pub const PREFIX: &str = "labrt: ";
 
+/// The prefix of each stack frame that follows the line about a [`Panic`].
+pub const FRAME_PREFIX: &str = "labrt:   in ";
+
 /// The prefix of the line that reports a stack overflow. The rest of the line identifies the
 /// thread.
 pub const OVERFLOW: &str = "labrt: stack overflow: ";
