@@ -247,12 +247,7 @@ mod tests {
 
     #[test]
     fn only_toolkit_source_locations_are_removed_from_thread_lists() {
-        let thread_at = |location: &str| Thread {
-            name: "t".into(),
-            wait: None,
-            at: Some(location.into()),
-            holds: vec![],
-        };
+        let thread_at = |location: &str| Thread { at: Some(location.into()), ..Thread::default() };
         let stripped = without_our_places(vec![
             thread_at("src/lib.rs:8:9"),
             thread_at(concat!(file!(), ":1:2")),

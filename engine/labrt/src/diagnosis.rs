@@ -46,6 +46,12 @@ pub fn is_submissions(location: &Location<'_>) -> bool {
     source_paths::is_submission_code(location.file())
 }
 
+/// Returns whether a thread of a guest simulation has long been waiting for an RPC while it blocks
+/// another thread. Each such observation is returned only once.
+pub fn take_blocked_by_rpc() -> bool {
+    context::current_sim().is_some_and(Sim::take_blocked_by_rpc)
+}
+
 /// Takes the diagnostics that a guest simulation has not yet sent to its host, which is a
 /// simulation in another process. Returns the thread steps that the [`Probe`] recorded, and the
 /// [`Clue`] if there is a new one.

@@ -1,7 +1,7 @@
 //! Catches panics in lab threads, and converts them to failures of the run.
 
 use std::any::Any;
-use std::cell::RefCell;
+use std::cell::{LazyCell, RefCell};
 use std::panic::{self, AssertUnwindSafe, Location, PanicHookInfo};
 use std::sync::Once;
 
@@ -16,6 +16,9 @@ use crate::world::{self, EndReason};
 /// A panic that a lab thread did not catch.
 #[derive(Clone, Debug)]
 pub(crate) struct Panic {
+    /// The name that the thread had when it panicked. Unwinding can change the name, for example
+    /// from `server 1/main` to `main`.
+    thread: String,
     message: String,
     /// Source location of the panic. `None` if the location is unknown, or is in the standard
     /// library, a dependency or the runtime.
@@ -36,14 +39,27 @@ thread_local! {
 }
 
 impl Panic {
-    /// Converts the panic to a failure. `label` is the name of the thread that panicked.
-    pub(crate) fn into_verdict(self, label: &str) -> RuntimeFailure {
+    fn capture(thread: String, info: &PanicHookInfo<'_>) -> Self {
+        Self {
+            thread,
+            message: panic_message(info.payload()),
+            location: info.location().and_then(os::format_panic_location),
+            frames: Some(Box::new(Frames::capture())),
+        }
+    }
+
+    fn without_location(message: String) -> Self {
+        Self { thread: thread::label(), message, location: None, frames: None }
+    }
+
+    /// Converts the panic to a failure.
+    pub(crate) fn into_verdict(self) -> RuntimeFailure {
         let mut verdict = match unwritten(&self.message) {
             // Omit the thread's name, because it does not help to identify the unimplemented code.
             Some(message) => RuntimeFailure::new(VerdictKind::NotImplemented, message),
             None => RuntimeFailure::new(
                 VerdictKind::Panic,
-                format!("{label} panicked: {}", self.message),
+                format!("{} panicked: {}", self.thread, self.message),
             ),
         };
         // The same panic can happen in threads with different names.
@@ -68,25 +84,21 @@ pub(crate) fn catch_panic(job: impl FnOnce()) -> Result<(), Panic> {
         // Use the recorded panic only if its message matches. `resume_unwind` bypasses the panic
         // hook, so the last recorded panic may be a different one.
         let recorded = RECENT_PANICS.take().1.filter(|last| last.message == message);
-        recorded.unwrap_or(Panic { message, location: None, frames: None })
+        recorded.unwrap_or_else(|| Panic::without_location(message))
     })
 }
 
 /// Returns the failure for a thread that blocks in a destructor while it unwinds from a panic.
-pub(crate) fn blocked_while_panicking(
-    label: &str,
-    location: &'static Location<'static>,
-) -> RuntimeFailure {
+pub(crate) fn blocked_while_panicking(location: &'static Location<'static>) -> RuntimeFailure {
     let detail = format!(
         "while the thread was unwinding from this panic, a destructor (`drop`) blocked at \
          {location}"
     );
-    last_panic().into_verdict(label).with_details(vec![detail])
+    last_panic().into_verdict().with_details(vec![detail])
 }
 
 fn last_panic() -> Panic {
-    let message = || "the panic message is not available".to_owned();
-    let unknown = || Panic { message: message(), location: None, frames: None };
+    let unknown = || Panic::without_location("the panic message is not available".to_owned());
     RECENT_PANICS.take().1.unwrap_or_else(unknown)
 }
 
@@ -109,17 +121,39 @@ pub(crate) fn install_hook() {
 }
 
 fn record_panic(info: &PanicHookInfo<'_>) {
-    let message = panic_message(info.payload());
-    let location_text =
-        info.location().map_or_else(|| "an unknown location".to_owned(), ToString::to_string);
-    let location = info.location().and_then(os::format_panic_location);
-    let panic = stderr::Panic { thread: thread::label(), location: location_text, message };
-    os::write_stderr(&format!("{panic}\n"));
-    let message = panic.message;
-    RECENT_PANICS.with_borrow_mut(|(previous, last)| {
-        *previous =
-            last.replace(Panic { message, location, frames: Some(Box::new(Frames::capture())) });
-    });
+    let panic = Panic::capture(thread::label(), info);
+    os::write_stderr(&format!("{}\n", log_line(&panic, None, info)));
+    RECENT_PANICS.with_borrow_mut(|(previous, last)| *previous = last.replace(panic));
+}
+
+/// Prints a panic of an OS thread outside any run, followed by the submission's stack frames. Call
+/// this function from a panic hook.
+pub fn print_with_frames(info: &PanicHookInfo<'_>) {
+    /// Size of the stack on which the debug information is read.
+    const STACK_BYTES: usize = 8 << 20;
+    let name = std::thread::current().name().unwrap_or("<unnamed>").to_owned();
+    let panic = Panic::capture(name, info);
+    let resolve = || crate::with_stack(STACK_BYTES, || panic.clone().into_verdict().looked_up());
+    let failure = LazyCell::new(resolve);
+    // Print the panic before the slow lookup if possible, because the process may soon be killed.
+    let location = panic.location.clone().or_else(|| failure.location.clone());
+    os::write_stderr(&format!("{}\n", log_line(&panic, location, info)));
+    if unwritten(&panic.message).is_none() {
+        for frame in &failure.details {
+            os::write_stderr(&format!("{}{frame}\n", stderr::FRAME_PREFIX));
+        }
+    }
+}
+
+/// Returns the line that reports `panic` on standard error. `location` replaces the location in
+/// `info`.
+fn log_line(panic: &Panic, location: Option<String>, info: &PanicHookInfo<'_>) -> stderr::Panic {
+    let location = location.or_else(|| info.location().map(ToString::to_string));
+    stderr::Panic {
+        thread: panic.thread.clone(),
+        location: location.unwrap_or_else(|| "an unknown location".to_owned()),
+        message: panic.message.clone(),
+    }
 }
 
 /// Stores the failure to report if this panic will make the standard library abort.
@@ -130,7 +164,7 @@ fn record_panic(info: &PanicHookInfo<'_>) {
 fn prepare_for_abort(info: &PanicHookInfo<'_>) {
     let text = panic_message(info.payload());
     if text.starts_with("panic in a function that cannot unwind") {
-        ABORT_FAILURE.set(Some(last_panic().into_verdict(&thread::label())));
+        ABORT_FAILURE.set(Some(last_panic().into_verdict()));
     } else if text.starts_with("panic in a destructor during cleanup")
         && let (Some(first), Some(last)) = RECENT_PANICS.take()
     {
@@ -140,7 +174,7 @@ fn prepare_for_abort(info: &PanicHookInfo<'_>) {
             "while the thread was unwinding from this panic, a destructor (`drop`) also panicked \
              at {location_text}: {message}"
         );
-        ABORT_FAILURE.set(Some(first.into_verdict(&thread::label()).with_details(vec![detail])));
+        ABORT_FAILURE.set(Some(first.into_verdict().with_details(vec![detail])));
     }
 }
 

@@ -75,9 +75,9 @@ impl Survey {
         let describe_thread = |(idle, frames): (&IdleThread, crate::os::Frames)| {
             let (location, callees) = frames.submission_call_site()?;
             let wait = callees.iter().find_map(|function| wait_reason(function)).map(|reason| {
-                Wait { what: reason.to_owned(), lock: None, since: Some(idle.idle_since) }
+                Wait { what: reason.to_owned(), since: Some(idle.idle_since), ..Wait::default() }
             });
-            Some(Thread { at: Some(location), wait, ..crate::waits::unknown_thread() })
+            Some(Thread { at: Some(location), wait, ..Thread::default() })
         };
         stacks.into_iter().filter_map(describe_thread).collect()
     }

@@ -53,7 +53,7 @@ impl<T> JoinHandle<T> {
                 location,
             );
         }
-        self.result.wait_for(self.task.map_or(WaitFor::Reply, WaitFor::Join), location)
+        self.result.wait_for(self.task.map_or(WaitFor::Reply(None), WaitFor::Join), location)
     }
 
     /// Returns whether the thread has finished. In a simulation, this is a scheduling point.
@@ -70,6 +70,11 @@ impl<T> JoinHandle<T> {
         self.result.is_set()
     }
 }
+
+/// Identifies a thread that cannot be joined. See [`Slot::wait_for_thread`].
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Detached(pub(crate) Option<TaskRef>);
 
 /// Spawns a thread. The new thread belongs to the same server as the calling thread.
 ///
@@ -164,9 +169,10 @@ impl Builder {
     /// Like [`spawn`](Self::spawn), but faster, because the thread cannot be joined.
     #[doc(hidden)]
     #[track_caller]
-    pub fn spawn_detached(self, body: impl FnOnce() + Send + 'static) {
+    pub fn spawn_detached(self, body: impl FnOnce() + Send + 'static) -> Detached {
         let is_in_world = context::is_lab_thread();
-        self.spawn_job(Box::new(move || drop(run_body(is_in_world, body))), Location::caller());
+        let job = Box::new(move || drop(run_body(is_in_world, body)));
+        Detached(self.spawn_job(job, Location::caller()))
     }
 
     /// Starts a thread that runs `job`. Returns `None` on the real clock.
@@ -285,15 +291,15 @@ pub fn yield_now() {
 /// assert_eq!(applier.join().unwrap(), "server 1/applier");
 /// ```
 pub fn with_server<T>(server: impl Into<Arc<str>>, body: impl FnOnce() -> T) -> T {
-    let previous = set_server(Some(server.into()));
+    let previous = set_server(Some(server.into()), true);
     let result = panic::catch_unwind(AssertUnwindSafe(body));
-    set_server(previous);
+    set_server(previous, false);
     result.unwrap_or_else(|panic| panic::resume_unwind(panic))
 }
 
-fn set_server(server: Option<Arc<str>>) -> Option<Arc<str>> {
+fn set_server(server: Option<Arc<str>>, is_entering: bool) -> Option<Arc<str>> {
     match context::runtime() {
-        Runtime::Sim(sim) => sim.set_server(server),
+        Runtime::Sim(sim) => sim.set_server(server, is_entering),
         Runtime::Real => pool::set_current_server(server),
     }
 }

@@ -6,7 +6,8 @@ use protocol::hint::{Explanation, Hint};
 pub use protocol::trace::VerdictKind;
 use protocol::{Failure, FailureKey};
 
-use crate::os::{Frames, source_paths};
+use crate::os::{Frames, format_calls, source_paths};
+use crate::waits::LIKELY_CAUSE;
 
 /// A failure that the runtime detected, with a description for the author of the code.
 ///
@@ -43,6 +44,9 @@ pub struct RuntimeFailure {
     frames: Option<Box<Frames>>,
     /// Whether `looked_up` adds the calls in the backtrace to the failure's description.
     shows_backtrace: bool,
+    /// Whether no thread could run again, so that the simulated clock has stopped.
+    #[doc(hidden)]
+    pub has_stopped_clock: bool,
 }
 
 impl RuntimeFailure {
@@ -58,6 +62,7 @@ impl RuntimeFailure {
             key: FailureKey::from_caller(),
             frames: None,
             shows_backtrace: true,
+            has_stopped_clock: false,
         }
     }
 
@@ -108,8 +113,8 @@ impl RuntimeFailure {
 
     /// Resolves the backtrace, and adds the result to the failure.
     ///
-    /// The location is taken from the backtrace, unless the failure already has a location outside
-    /// the toolkit. The submission's calls that led to the failure are added to the details.
+    /// The location is taken from the backtrace, unless the failure already has a location in the
+    /// submission. The submission's calls that led to the failure are added to the details.
     ///
     /// This method reads the program's debug information. That can take seconds, and it needs more
     /// stack than a lab thread has.
@@ -118,11 +123,21 @@ impl RuntimeFailure {
     pub fn looked_up(mut self) -> Self {
         self.location.take_if(|location| source_paths::is_toolkit_code(location));
         let Some(frames) = self.frames.take().filter(|_| self.shows_backtrace) else { return self };
-        self.location = self.location.or_else(|| frames.user_location());
         let calls = frames.submission_calls();
-        // Skip a backtrace with a single call, because it would only repeat the location.
-        if calls.len() > 1 {
-            self.details.extend(calls);
+        let own_location = self.location.take_if(|at| source_paths::is_submission_code(at));
+        self.location = own_location
+            .or_else(|| calls.first().map(|call| call.location.clone()))
+            .or(self.location)
+            .or_else(|| frames.user_location());
+        if let (VerdictKind::EndlessLoop, Some(outermost)) = (self.kind, calls.last()) {
+            // The loop is interrupted on a different line in each run, but its outermost caller is
+            // always the same.
+            let file = outermost.location.split(':').next();
+            self.key = FailureKey::from_caller().with((file, &outermost.function));
+        }
+        // Except for a panic, skip a single call, because it would only repeat the location.
+        if calls.len() > 1 || self.kind == VerdictKind::Panic {
+            self.details.extend(format_calls(&calls));
         }
         self
     }
@@ -133,6 +148,15 @@ impl RuntimeFailure {
     pub fn into_failure(self) -> Failure {
         let Self { kind, message, location, details, hint, key, .. } = self.looked_up();
         Failure { message, location, details, hint, key, ..Failure::new(kind.into(), "") }
+    }
+
+    /// Adds the `message` of the failure that this deadlock has caused to the details.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn followed_by(mut self, message: &str) -> Self {
+        let symptom = message.split_once(LIKELY_CAUSE).map_or(message, |(symptom, _)| symptom);
+        self.details.push(format!("then: {symptom}"));
+        self
     }
 
     #[must_use]

@@ -4,18 +4,23 @@
 //! A thread that waits for a lock is usually not listed as a cause. The cause is the thread that
 //! holds the lock, together with whatever that thread is waiting for.
 
+mod deadlock;
+pub(crate) mod deadlock_text;
+
 use std::fmt::Write as _;
 use std::panic::Location;
 use std::time::Duration;
 
 use protocol::clue::WAITS_WITH_LOCK;
 #[doc(inline)]
-pub use protocol::node::{Held, Thread, Wait};
+pub use protocol::node::{Held, Thread, Wait, WaitKind};
 use protocol::{Warning, WarningKind};
 
+pub(crate) use self::deadlock::ENDLESS_WAIT;
+pub use self::deadlock::{deadlock, lasting_cycle, standstill_deadlock};
 use crate::context::{self, Runtime};
 use crate::os::source_paths;
-use crate::sim::task::WaitFor;
+pub use crate::sim::Snapshot;
 
 /// Maximum number of causes that are described. For the remaining causes, only the number of
 /// threads is shown.
@@ -24,20 +29,21 @@ const MAX_CAUSES: usize = 8;
 const MAX_NAMES_PER_LINE: usize = 3;
 
 /// A thread is blamed if it waits at least this long while it holds a lock that other threads need.
-const LONG_WAIT: Duration = Duration::from_secs(1);
+pub(crate) const LONG_WAIT: Duration = Duration::from_secs(1);
+
+/// The words with which [`explained`] appends a blamed thread to a message.
+pub(crate) const LIKELY_CAUSE: &str = ". Likely cause: ";
 
 /// Description of a wait for a lock. Waits are sorted by comparing their descriptions with this
 /// constant, `READ_WAIT` and `ACCEPT_WAIT`. Code that describes a thread must therefore use these
 /// constants.
 pub(crate) const LOCK_WAIT: &str = "a lock";
+/// Description of a wait for a lock of the standard library.
+pub(crate) const STD_LOCK_WAIT: &str = "a lock from `std::sync`";
 /// Description of a wait for input from a socket or a file.
 pub(crate) const READ_WAIT: &str = "data to read";
 /// Description of a wait for a client on a listening socket.
 pub(crate) const ACCEPT_WAIT: &str = "an incoming connection";
-
-/// The kinds of wait that are typical of an idle thread.
-const IDLE_WAITS: [WaitFor; 4] =
-    [WaitFor::Sleep, WaitFor::Condvar, WaitFor::Receive, WaitFor::Select];
 
 /// A high-level call, such as an RPC. Diagnostics show this call instead of the low-level wait
 /// inside it.
@@ -93,36 +99,21 @@ pub fn here() -> Vec<Thread> {
 /// 2. Other threads that may be delaying the rest.
 /// 3. Groups of idle threads, and threads that wait for data or for a lock with an unknown holder.
 /// 4. Threads that listen for connections.
-///
-/// ```
-/// use labrt::waits::{Held, Thread, Wait, told};
-/// use std::time::Duration;
-///
-/// let wait = |what: &str, lock| Wait { what: what.into(), lock, since: Some(Duration::ZERO) };
-/// let holder = Thread {
-///     name: "ticker".into(),
-///     wait: Some(wait("a reply", None)),
-///     at: Some("src/server.rs:20:9".into()),
-///     holds: vec![Held { lock: 1, at: "src/server.rs:10:5".into() }],
-/// };
-/// let other = Thread {
-///     name: "applier".into(),
-///     wait: Some(wait("a lock", Some(1))),
-///     at: Some("src/server.rs:70:5".into()),
-///     holds: Vec::new(),
-/// };
-/// assert_eq!(
-///     told(&[vec![holder, other]], Duration::from_secs(7)),
-///     ["ticker has waited 7.0 s for a reply at src/server.rs:20:9, while holding a lock that it \
-///       took at src/server.rs:10:5 (1 thread is waiting for that lock)"]
-/// );
-/// ```
 pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
     describe_waits(worlds, now).into_iter().map(|line| line.message).collect()
 }
 
 /// Returns the lines of [`told`], each with the source location that the line is about.
 pub(crate) fn describe_waits(worlds: &[Vec<Thread>], now: Duration) -> Vec<Warning> {
+    group_waits(worlds, now, |_, role| matches!(role, LockRole::Other))
+}
+
+/// Describes the holders of contended locks, and the other threads that `is_listed` accepts.
+fn group_waits(
+    worlds: &[Vec<Thread>],
+    now: Duration,
+    is_listed: impl Fn(&Thread, &LockRole<'_>) -> bool,
+) -> Vec<Warning> {
     let mut causes = Vec::new();
     for world in worlds {
         for thread in world {
@@ -133,8 +124,8 @@ pub(crate) fn describe_waits(worlds: &[Vec<Thread>], now: Duration) -> Vec<Warni
                         contended_lock: Some((held, waiter_count)),
                     });
                 }
-                LockRole::Waiter => {}
-                LockRole::Other => add_to_causes(&mut causes, thread),
+                role if is_listed(thread, &role) => add_to_causes(&mut causes, thread),
+                _ => {}
             }
         }
     }
@@ -153,34 +144,40 @@ pub(crate) fn describe_waits(worlds: &[Vec<Thread>], now: Duration) -> Vec<Warni
     lines
 }
 
-/// Explains why a program makes no progress. Returns the extended `message`, and the lines in which
-/// [`told`] describes all waits.
+/// Explains why a program makes no progress. Returns the extended `message`, and lines like those
+/// of [`told`]. The lines describe the threads that hold a lock or have been blocked for long, and
+/// the test's calls to the submission. Idle threads are left out.
 ///
 /// If one thread is blocking the others, a description of that thread is appended to `message`.
 /// Such a thread holds a lock that other threads need, and has waited at least one second for
 /// something other than a lock.
-///
-/// ```
-/// use labrt::waits::{Held, Thread, Wait, explained};
-/// use std::time::Duration;
-///
-/// let wait = |what: &str, lock| Wait { what: what.into(), lock, since: Some(Duration::ZERO) };
-/// let holds = vec![Held { lock: 1, at: "src/server.rs:10:5".into() }];
-/// let thread = |name: &str, wait, holds| Thread { name: name.into(), wait, at: None, holds };
-/// let holder = thread("ticker", Some(wait("the reply to an RPC", None)), holds);
-/// let other = thread("applier", Some(wait("a lock", Some(1))), Vec::new());
-/// let (message, _) =
-///     explained("no leader".into(), &[vec![holder, other]], Duration::from_secs(7));
-/// assert_eq!(
-///     message,
-///     "no leader. Likely cause: ticker holds a lock while it waits for the reply to an RPC \
-///      (the thread took the lock at src/server.rs:10:5)"
-/// );
-/// ```
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
     let with_culprit = describe_culprit(&message, worlds, now)
-        .map(|culprit| format!("{message}. Likely cause: {culprit}"));
-    (with_culprit.unwrap_or(message), told(worlds, now))
+        .map(|culprit| format!("{message}{LIKELY_CAUSE}{culprit}"));
+    let suspects = group_waits(worlds, now, |thread, _| is_suspect(thread, now));
+    (with_culprit.unwrap_or(message), suspects.into_iter().map(|line| line.message).collect())
+}
+
+/// Returns whether `thread` may explain a lack of progress, although no other thread waits for its
+/// locks. A thread that sleeps or waits for work explains nothing.
+fn is_suspect(thread: &Thread, now: Duration) -> bool {
+    use WaitKind::{Join, Lock, Send, StdLock};
+    let Some(wait) = &thread.wait else { return false };
+    let is_blocked = !thread.holds.is_empty() || matches!(wait.kind, Lock | StdLock | Join | Send);
+    let is_in_submission = thread.at.as_deref().is_some_and(source_paths::is_submission_code);
+    is_in_submission
+        && (thread.works_for.is_some() || is_blocked && wait_time(thread, now) >= LONG_WAIT)
+}
+
+/// Returns for how long `thread` has been waiting at the time `now`.
+fn wait_time(thread: &Thread, now: Duration) -> Duration {
+    let since = thread.wait.as_ref().and_then(|wait| wait.since);
+    since.map_or_default(|since| now.saturating_sub(since))
+}
+
+/// Returns the server to which `thread` belongs, such as `server 2`.
+fn server_of(thread: &Thread) -> Option<&str> {
+    thread.name.split_once('/').map(|(server, _)| server)
 }
 
 /// Returns whether [`explained`] blames a thread that waits while it holds a lock.
@@ -244,11 +241,6 @@ fn lock_role<'a>(thread: &'a Thread, world: &[Thread]) -> LockRole<'a> {
     if lock.is_some_and(is_held) { LockRole::Waiter } else { LockRole::Other }
 }
 
-/// Returns a placeholder for a live thread whose name and state are unknown.
-pub(crate) fn unknown_thread() -> Thread {
-    Thread { name: String::new(), wait: None, at: None, holds: Vec::new() }
-}
-
 fn waits_for_lock(thread: &Thread, lock: u32) -> bool {
     thread.wait.as_ref().is_some_and(|wait| wait.lock == Some(lock))
 }
@@ -256,7 +248,10 @@ fn waits_for_lock(thread: &Thread, lock: u32) -> bool {
 /// Returns whether two threads are waiting for the same thing at the same source location.
 fn has_same_wait(first: &Thread, second: &Thread) -> bool {
     let wait_reason = |thread: &Thread| thread.wait.as_ref().map(|wait| wait.what.clone());
-    first.at == second.at && wait_reason(first) == wait_reason(second)
+    let is_test_call = |thread: &Thread| thread.works_for.is_some();
+    first.at == second.at
+        && is_test_call(first) == is_test_call(second)
+        && wait_reason(first) == wait_reason(second)
 }
 
 /// A group of threads that are waiting for the same thing. It is described in one line.
@@ -281,14 +276,14 @@ impl WaitCause<'_> {
     /// Returns the sort rank of this cause. A cause with a lower rank is more likely to explain a
     /// stall.
     fn rank(&self) -> u8 {
-        match self.threads[0].wait.as_ref().map(|wait| &*wait.what) {
-            Some(ACCEPT_WAIT) => 2,
-            Some(LOCK_WAIT | READ_WAIT) => 1,
+        let Thread { wait: Some(wait), works_for: None, .. } = self.threads[0] else { return 0 };
+        match &*wait.what {
+            ACCEPT_WAIT => 2,
+            LOCK_WAIT | READ_WAIT => 1,
             // Rank these threads as unimportant, because every server has idle threads that wait
             // for work.
-            Some(reason)
-                if self.threads.len() > 1
-                    && IDLE_WAITS.map(WaitFor::description).contains(&reason) =>
+            _ if self.threads.len() > 1
+                && matches!(wait.kind, WaitKind::Timed | WaitKind::Event) =>
             {
                 1
             }
@@ -332,6 +327,11 @@ impl WaitCause<'_> {
                 ", while holding a lock that it took at {} ({waiters_text} for that lock)",
                 held.at
             );
+        }
+        if let (None, [Thread { holds, .. }]) = (self.contended_lock, &self.threads[..])
+            && let Some(held) = holds.first()
+        {
+            let _ = write!(text, ", while holding a lock that it took at {}", held.at);
         }
         let location =
             self.contended_lock.map(|(held, _)| &held.at).or(self.threads[0].at.as_ref());
@@ -385,14 +385,14 @@ mod tests {
         let since = NOW.checked_sub(Duration::from_secs(line.into()));
         Thread {
             name: name.into(),
-            wait: Some(Wait { what: reason.into(), lock: None, since }),
+            wait: Some(Wait { what: reason.into(), since, ..Wait::default() }),
             at: Some(format!("src/lib.rs:{line}:1")),
-            holds: Vec::new(),
+            ..Thread::default()
         }
     }
 
     fn waiting_for_lock(lock: u32, thread: Thread) -> Thread {
-        let wait = thread.wait.map(|wait| Wait { lock: Some(lock), ..wait });
+        let wait = thread.wait.map(|wait| Wait { lock: Some(lock), kind: WaitKind::Lock, ..wait });
         Thread { wait, ..thread }
     }
 
@@ -489,9 +489,27 @@ mod tests {
     }
 
     #[test]
+    fn explanation_blames_a_waiting_holder_and_leaves_out_idle_threads() {
+        let world = vec![
+            waiting_thread("sleeper", "a timer", 9),
+            waiting_for_lock(1, waiting_thread("applier", "a lock", 3)),
+            Thread {
+                works_for: Some(0),
+                ..waiting_for_lock(1, waiting_thread("start", "a lock", 2))
+            },
+            holding_lock(1, waiting_thread("ticker", "a reply", 7)),
+        ];
+        let (message, details) = explained("no leader".into(), &[world], NOW);
+        let cause = "ticker holds a lock while it waits for a reply at src/lib.rs:7:1";
+        assert_eq!(message, format!("no leader. Likely cause: {cause}"));
+        let names: Vec<_> = details.iter().filter_map(|line| line.split(' ').next()).collect();
+        assert_eq!(names, ["ticker", "start", "applier"]);
+    }
+
+    #[test]
     fn wait_report_omits_unknown_thread_details() {
-        assert_eq!(told(&[vec![unknown_thread()]], NOW), ["a thread is still alive"]);
-        assert_eq!(told(&[vec![unknown_thread(); 2]], NOW), ["2 threads are still alive"]);
+        assert_eq!(told(&[vec![Thread::default()]], NOW), ["a thread is still alive"]);
+        assert_eq!(told(&[vec![Thread::default(); 2]], NOW), ["2 threads are still alive"]);
         assert_eq!(told(&[], NOW), [""; 0]);
     }
 }

@@ -9,6 +9,7 @@ mod common;
 mod busy;
 mod channel_model;
 mod channels;
+mod deadlocks;
 mod determinism;
 mod fatal;
 mod groups;

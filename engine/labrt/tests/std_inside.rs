@@ -139,7 +139,7 @@ fn deadlock_of_std_mutexes_is_reported_with_source_lines() {
     });
     let shown = verdict.to_string();
     assert!(shown.contains(&line_of!("other")) && shown.contains(&line_of!("main")), "{shown}");
-    assert!(shown.contains("a lock or condition variable from `std::sync`"), "{shown}");
+    assert!(shown.contains("a lock from `std::sync`"), "{shown}");
 }
 
 #[test]

@@ -37,6 +37,11 @@ fn assert_mentions(verdict: &RuntimeFailure, parts: &[&str]) {
     }
 }
 
+/// Returns the function names in `frames`, which have the form `function at file:line`.
+fn functions(frames: &[String]) -> Vec<&str> {
+    frames.iter().filter_map(|frame| frame.split(" at ").next()).collect()
+}
+
 /// Keeps the simulation active for an hour. Three server threads wake up periodically, while the
 /// calling thread polls.
 fn keep_simulation_active() {
@@ -77,16 +82,10 @@ fn lock_cycle_is_reported_as_a_deadlock_while_other_threads_run() {
         assert_location(&verdict, &line_of!("next"));
         assert_eq!(verdict.details.len(), threads, "{verdict}");
         assert_mentions(&verdict, &["wait for each other", "server 0/worker", "server 1/worker"]);
-        let number = |line: &String| {
-            let (_, lock) = line.split_once(" for lock ").expect("a numbered lock");
-            lock.split(',').next().map(str::to_owned)
-        };
-        let locks: std::collections::BTreeSet<_> = verdict.details.iter().map(number).collect();
-        assert_eq!(locks.len(), threads, "each waits for another lock: {verdict}");
         for line in &verdict.details {
-            let (wanted, held) = line.split_once(" for lock ").expect("two places");
-            assert!(held.contains("(locked at ") && held.contains(&line_of!("own")), "{line}");
-            assert!(wanted.contains(&line_of!("next")), "{line}");
+            let (wanted, held) = line.split_once(" for a lock that ").expect("two places");
+            assert!(held.ends_with(&line_of!("own")), "{line}");
+            assert!(wanted.ends_with(&line_of!("next")), "{line}");
         }
         assert!(!verdict.to_string().contains("ticker"), "{verdict}");
     }
@@ -126,9 +125,7 @@ fn deadlock_report_for_double_locking_includes_the_call_stack() {
         let _first = locked(&state);
         starts(&state);
     });
-    let calls: Vec<&str> =
-        verdict.details.iter().filter_map(|call| call.split(',').next()).collect();
-    assert!(calls.starts_with(&["in locked", "in starts"]), "{verdict}");
+    assert!(functions(&verdict.details[1..]).starts_with(&["locked", "starts"]), "{verdict}");
 }
 
 #[test]
@@ -212,7 +209,7 @@ fn threads_that_join_each_other_are_a_deadlock() {
         to_b.send(a).unwrap();
         keep_simulation_active();
     });
-    assert_mentions(&verdict, &["wait for each other", "for a thread to exit (a)"]);
+    assert_mentions(&verdict, &["wait for each other", "for a to exit"]);
     let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (sender, receiver) = bounded::<JoinHandle<()>>(1);
         let self_joiner =
@@ -220,7 +217,7 @@ fn threads_that_join_each_other_are_a_deadlock() {
         sender.send(self_joiner).unwrap();
         keep_simulation_active();
     });
-    assert_mentions(&verdict, &["own called `join` on itself"]);
+    assert_mentions(&verdict, &["own waits for itself"]);
 }
 
 #[test]
@@ -348,16 +345,27 @@ fn reads() {
 fn panic_report_includes_the_call_stack() {
     for config in [Config::sim(1), Config::real(1)] {
         let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, sends);
-        let calls = verdict.details.iter().take(2);
-        let function = |call: &String| {
-            call.split(", engine/labrt/tests/verdicts.rs:").next().map(str::to_owned)
-        };
-        let functions: Vec<Option<String>> = calls.map(function).collect();
-        assert_eq!(
-            functions,
-            [Some("in reads".to_owned()), Some("in sends".to_owned())],
-            "{verdict}"
-        );
+        assert!(functions(&verdict.details).starts_with(&["reads", "sends"]), "{verdict}");
+    }
+}
+
+#[test]
+fn panic_inside_the_standard_library_is_located_in_the_calling_code() {
+    let verdict = expect_verdict(VerdictKind::Panic, || {
+        let entries = black_box([1, 2, 3]);
+        // `step_by` asserts that its argument is not 0, and does not track its caller.
+        black_box(entries.iter().step_by(black_box(0)).count()); // zero step
+    });
+    assert_location(&verdict, &line_of!("zero step"));
+    assert!(verdict.details[0].ends_with(&line_of!("zero step")), "{verdict}");
+}
+
+#[test]
+fn panic_in_a_call_to_a_server_names_that_server() {
+    for config in [Config::sim(1), Config::real(1)] {
+        let make = || thread::with_server("server 1", reads);
+        let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, make);
+        assert_eq!(verdict.message, "server 1/main panicked: nothing there");
     }
 }
 

@@ -173,7 +173,7 @@ fn serve(mailbox: &Arc<Mailbox>, host: &Host) -> ! {
             }
             Event::Request { id, from, method, body } => {
                 let server = Arc::clone(&server);
-                host.thread(&method).spawn(move || {
+                host.thread(&method).works_for(id).spawn(move || {
                     let from = from.map(|index| index as usize);
                     let result = answer::to_protocol(server.handle_from(from, &method, &body));
                     mailbox.send(Output::Answer { id, result });

@@ -83,6 +83,9 @@ impl JudgeLink {
             let diagnostics = steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue));
             events.splice(..0, diagnostics.chain(stalls.into_iter().map(Output::Stall)));
         }
+        if diagnosis::take_blocked_by_rpc() {
+            events.push(Output::BlockedByRpc);
+        }
         self.lock_connection().send_report(Report {
             now,
             wakes,
@@ -103,7 +106,7 @@ impl JudgeLink {
             if !matches!(turn.events[..], [Event::Look]) {
                 return Ok(turn);
             }
-            let events = vec![Output::Threads(submission_threads())];
+            let events = vec![Output::Threads(submission_threads(&self.mailbox))];
             let Pause { now, wakes, .. } = pause;
             connection.send_report(Report { now, wakes, events, ..Report::default() })?;
         }
@@ -137,8 +140,14 @@ impl Host for JudgeLink {
 
 /// Returns the threads that may be running the submission's code. A thread is left out if its last
 /// known location is in the toolkit's hosting code and the thread holds no lock.
-fn submission_threads() -> Vec<Thread> {
+fn submission_threads(mailbox: &Mailbox) -> Vec<Thread> {
     let mut threads = waits::here();
     threads.retain(|thread| !thread.at.as_deref().is_some_and(is_ours) || !thread.holds.is_empty());
+    let rpcs = mailbox.rpcs_by_thread();
+    for thread in &mut threads {
+        if let Some(wait) = &mut thread.wait {
+            wait.rpc = rpcs.get(&thread.id).copied();
+        }
+    }
     without_our_places(threads)
 }

@@ -28,8 +28,15 @@ pub(crate) struct Mailbox {
     inbox: Mutex<VecDeque<Event>>,
     delivery: Delivery,
     /// The outgoing RPCs that are waiting for a reply, keyed by call ID.
-    pending_calls: Mutex<BTreeMap<u32, Slot<labrpc::Answer>>>,
+    pending_calls: Mutex<BTreeMap<u32, PendingRpc>>,
     next_call_id: AtomicU32,
+}
+
+/// A thread that waits for the reply to an RPC.
+struct PendingRpc {
+    reply: Slot<labrpc::Answer>,
+    /// The ordinal number of the waiting thread.
+    thread: u32,
 }
 
 /// Determines when a node's outputs are sent to the judge.
@@ -207,14 +214,20 @@ impl Mailbox {
     pub(crate) fn complete_call(&self, id: u32, result: Answer) {
         let reply_slot = lock(&self.pending_calls).remove(&id);
         if let Some(caller) = reply_slot {
-            caller.set(answer::from_protocol(result));
+            caller.reply.set(answer::from_protocol(result));
         }
+    }
+
+    /// Returns the IDs of the pending RPCs, keyed by the ID of the thread that waits for each RPC.
+    pub(crate) fn rpcs_by_thread(&self) -> BTreeMap<u64, u32> {
+        lock(&self.pending_calls).iter().map(|(id, rpc)| (rpc.thread.into(), *id)).collect()
     }
 
     fn call(&self, to: usize, method: &str, body: Vec<u8>) -> labrpc::Answer {
         let id = self.next_call_id.fetch_add(1, Ordering::Relaxed);
         let reply = Slot::new();
-        lock(&self.pending_calls).insert(id, reply.clone());
+        let rpc = PendingRpc { reply: reply.clone(), thread: labrt::thread::ordinal() };
+        lock(&self.pending_calls).insert(id, rpc);
         let (method, within) = (method.to_owned(), labrt::thread::works_for());
         self.send(Output::Send { id, to, method, body, within });
         // Read the replies here while the server is being constructed, because no other thread

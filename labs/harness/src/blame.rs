@@ -30,11 +30,7 @@ pub(crate) fn attribute_failure(
     // So pass the maximum time as the end of the run when checking whether the suite blocked the
     // run.
     let time = match &end {
-        End::Verdict(verdict)
-            if verdict.kind == VerdictKind::Deadlock && verdict.location.is_none() =>
-        {
-            Duration::MAX
-        }
+        End::Verdict(verdict) if verdict.has_stopped_clock => Duration::MAX,
         _ => time,
     };
     let failure = outcome::failure_from_end(end)?;

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 use labapi::Submission;
 use labkit::Context;
 use labkit::context::RunSettings;
-use labrt::host;
 use labrt::trace;
 use labrt::world::{self, Config, Outcome};
 use nix::sys::resource::{UsageWho, getrusage};
@@ -111,7 +110,7 @@ fn context_adapter(
         schedule: request.schedule.clone(),
         locks: request.node.as_ref().map_or(&request.locks, |program| &program.locks).clone(),
         node_threads: match nodes {
-            Some(nodes) => Some(Box::new(move || host::run_frozen(|| nodes.threads()))),
+            Some(nodes) => Some(Box::new(move || nodes.current_threads())),
             // Report no threads for servers in other languages. The threads that communicate with
             // them belong to the toolkit, and would not help a student.
             None if has_command => Some(Box::new(Vec::new)),

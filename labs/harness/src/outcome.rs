@@ -25,12 +25,6 @@ pub(crate) fn failure_from_end(end: End<WorkResult>) -> Option<Failure> {
     }
 }
 
-/// Returns whether a failure of this kind means that the run made no progress. Such a failure needs
-/// an explanation of what the threads are waiting for.
-pub(crate) fn is_lack_of_progress(kind: FailureKind) -> bool {
-    matches!(kind, FailureKind::TimeLimit | FailureKind::Deadlock)
-}
-
 /// Extracts the failure from the payload of `world::end`. That function ends a run if one of the
 /// test's checks fails, or if a node (a server's process) has a problem.
 fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {

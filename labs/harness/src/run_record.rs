@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 use labkit::Context;
 use labkit::context::Tally;
 use labrpc::Network;
-use labrt::waits::{explained, has_culprit};
 use labrt::world::{End, Outcome, Stats};
 use protocol::{
     Cause, Clock, Failure, Limits, NotObserved, Record, Request, Verdict, Warning, Watched,
 };
 
 use crate::nodes::Nodes;
+use crate::thread_waits::{self, Stall};
 use crate::work::WorkResult;
-use crate::{blame, busy_wait, load, outcome};
+use crate::{blame, busy_wait, load};
 
 /// A run whose world has ended. The processes of its servers may still be running.
 pub(crate) struct FinishedRun<'a> {
@@ -76,19 +76,17 @@ impl FinishedRun<'_> {
         finish_record(Record { cause, ..record }, failure, tally, notes)
     }
 
-    /// Returns the failure with which the world ended, if any. If the runtime has found a lack of
-    /// progress, the failure describes the submission's threads instead of the toolkit's threads.
+    /// Returns the failure with which the world ended, if any, explained by the state of the
+    /// submission's threads.
     fn explained_failure(&self, end: End<WorkResult>, stats: &mut Stats) -> Option<Failure> {
-        let is_verdict = matches!(end, End::Verdict(_));
+        let stall = Stall::from_end(&end);
         let failure = blame::attribute_failure(end, stats.time, self.context)?;
-        if !is_verdict || !outcome::is_lack_of_progress(failure.kind) {
-            return Some(failure);
+        if self.request.command.is_none() {
+            return Some(thread_waits::explain(failure, stall, self.nodes.as_deref(), stats));
         }
-        Some(match &self.nodes {
-            Some(nodes) => explain_with_node_threads(failure, nodes, stats),
-            None if self.request.command.is_some() => Failure { details: Vec::new(), ..failure },
-            None => failure,
-        })
+        // The threads that communicate with servers in other languages belong to the toolkit.
+        let lists_threads = stall.is_some() && !failure.kind.says_nothing();
+        Some(if lists_threads { Failure { details: Vec::new(), ..failure } } else { failure })
     }
 
     /// Returns the reason why the run lost a server's process, or `None` if no process was lost.
@@ -139,20 +137,6 @@ fn format_trace_hash(clock: Clock, hash: u64) -> String {
         (Clock::Real, _) | (_, 0) => String::new(),
         (Clock::Sim, hash) => protocol::trace::hash::format(hash),
     }
-}
-
-/// Explains a lack of progress by describing what the threads in `nodes` are waiting for. The
-/// judge's own threads would explain nothing, because they only wait for the nodes. If the
-/// explanation names a thread as the likely cause, the less specific hint in `stats.clue` is
-/// removed.
-fn explain_with_node_threads(mut failure: Failure, nodes: &Nodes, stats: &mut Stats) -> Failure {
-    let threads = nodes.threads();
-    if has_culprit(&threads, stats.time) {
-        stats.clue = None;
-        failure = Failure { hint: None, ..failure }.distinguished_by(true);
-    }
-    let (message, details) = explained(failure.message, &threads, stats.time);
-    Failure { message, details, ..failure }
 }
 
 fn watched_property(check: &labkit::PropertyCheck) -> Watched {

@@ -15,7 +15,7 @@ use super::{TryRecvError, TrySendError};
 use crate::context::{self, Runtime};
 use crate::foreign_thread;
 use crate::sim::Sim;
-use crate::sim::task::Waiter;
+use crate::sim::task::{TaskRef, Waiter};
 
 pub(super) struct Queue<T> {
     /// ID of the simulation that the channel belongs to.
@@ -36,6 +36,30 @@ struct State<T> {
     delivered: Vec<(WaitEntry, T)>,
     senders: usize,
     receivers: usize,
+    sending_threads: Users,
+    receiving_threads: Users,
+}
+
+/// The threads that have used one side of a channel. The search for deadlocks needs them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Users {
+    None,
+    One(TaskRef),
+    Several,
+}
+
+impl Users {
+    #[inline]
+    fn add(&mut self, task: TaskRef) {
+        let is_only_user = *self == Self::None || *self == Self::One(task);
+        *self = if is_only_user { Self::One(task) } else { Self::Several };
+    }
+
+    /// Returns the only thread that uses this side, which has `handle_count` handles. With several
+    /// handles, another thread may own a handle that it has not used yet.
+    fn only(self, handle_count: usize) -> Option<TaskRef> {
+        if let (Self::One(task), 1) = (self, handle_count) { Some(task) } else { None }
+    }
 }
 
 /// A thread that is blocked on the channel. The thread receives `token` when it is woken, which
@@ -80,6 +104,8 @@ impl<T> Queue<T> {
             delivered: Vec::new(),
             senders: 1,
             receivers: 1,
+            sending_threads: Users::None,
+            receiving_threads: Users::None,
         };
         Self { sim_id: sim.id(), id: sim.next_object_id(), capacity, state: Mutex::new(state) }
     }
@@ -99,6 +125,7 @@ impl<T> Queue<T> {
 
     pub(super) fn try_send(&self, sim: &Sim, message: T) -> Result<(), TrySendError<T>> {
         let mut state = self.state();
+        state.sending_threads.add(sim.running_task());
         if state.receivers == 0 {
             return Err(TrySendError::Disconnected(message));
         }
@@ -117,6 +144,7 @@ impl<T> Queue<T> {
 
     pub(super) fn try_receive(&self, sim: &Sim) -> Result<T, TryRecvError> {
         let mut state = self.state();
+        state.receiving_threads.add(sim.running_task());
         if let Some(message) = state.messages.pop_front() {
             if let Some(next) = state.take_offer(sim) {
                 state.messages.push_back(next);
@@ -159,6 +187,16 @@ impl<T> Queue<T> {
         }
         state.requests.retain(|request| *request != entry);
         None
+    }
+
+    pub(super) fn only_sender(&self) -> Option<TaskRef> {
+        let state = self.state();
+        state.sending_threads.only(state.senders)
+    }
+
+    pub(super) fn only_receiver(&self) -> Option<TaskRef> {
+        let state = self.state();
+        state.receiving_threads.only(state.receivers)
     }
 
     pub(super) fn len(&self) -> usize {

@@ -176,12 +176,12 @@ impl<T> Receiver<T> {
     ) -> Option<T> {
         let waiter = sim.next_waiter();
         let Source::Queue(queue) = &self.source else {
-            sim.block(WaitFor::Receive, 0, wake_time, location);
+            sim.block(WaitFor::Receive(None), 0, wake_time, location);
             return None;
         };
         let entry = WaitEntry { waiter, token: 0 };
         queue.add_request(entry);
-        sim.block(WaitFor::Receive, queue.id, wake_time, location);
+        sim.block(WaitFor::Receive(queue.only_sender()), queue.id, wake_time, location);
         queue.take_delivered(entry)
     }
 

@@ -142,7 +142,8 @@ fn send_sim<T>(
         }
         let entry = WaitEntry { waiter: sim.next_waiter(), token: 0 };
         queue.add_offer(entry, message);
-        let wake_reason = sim.block(WaitFor::Send, queue.id, deadline, location);
+        let wake_reason =
+            sim.block(WaitFor::Send(queue.only_receiver()), queue.id, deadline, location);
         match queue.withdraw_offer(entry) {
             OfferResult::Taken => return Ok(()),
             OfferResult::Returned(unsent) if wake_reason == WakeReason::TimedOut => {

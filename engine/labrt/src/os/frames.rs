@@ -6,8 +6,11 @@ use std::path::Path;
 
 use protocol::course::SUITES;
 
-use super::source_paths::{display_path, is_judge_code, is_toolkit_code};
-use super::symbols::{crate_root_file, look_up};
+use super::source_paths::{display_path, is_judge_code, is_toolkit_code, without_column};
+use super::symbols::{crate_root_file, function_name, look_up};
+
+/// Maximum number of calls that are shown in a backtrace.
+const MAX_SHOWN_CALLS: usize = 6;
 
 /// An unresolved backtrace. It contains the return addresses on a stack, innermost first.
 ///
@@ -42,19 +45,17 @@ unsafe extern "C" fn push_frame(frame: *mut c_void, frames: &mut Frames) -> c_in
 }
 
 /// A resolved call in code outside the runtime and the standard library.
-struct ResolvedCall {
+pub(crate) struct ResolvedCall {
     /// The source location of the call, as `file:line:column`.
-    location: String,
+    pub(crate) location: String,
     /// The unqualified name of the function that contains the call.
-    function: Option<String>,
+    pub(crate) function: Option<String>,
     /// Whether the call is in the judge's code rather than in the submission.
     is_judge_code: bool,
 }
 
 impl Frames {
-    const MAX_FRAMES: usize = 40;
-    /// Maximum number of calls that are shown in a backtrace.
-    const MAX_SHOWN_CALLS: usize = 6;
+    const MAX_FRAMES: usize = 96;
 
     /// Captures the backtrace of the current thread.
     pub(crate) fn capture() -> Self {
@@ -86,22 +87,27 @@ impl Frames {
             .find(|location| !is_toolkit_code(location))
     }
 
-    /// Formats the innermost sequence of consecutive calls in the submission's code, innermost
-    /// first. Repeated recursive calls are listed once.
+    /// Returns the calls in the submission's code, innermost first.
     ///
-    /// The outer calls are not resolved, because that would take longer than most runs.
-    pub(crate) fn submission_calls(&self) -> Vec<String> {
-        let format_call = |ResolvedCall { location, function, .. }| match function {
-            Some(function) => format!("in {function}, {location}"),
-            None => format!("at {location}"),
+    /// Addresses in the judge's crates are not resolved, because that would take longer than most
+    /// runs.
+    pub(crate) fn submission_calls(&self) -> Vec<ResolvedCall> {
+        let is_in_judge = |address: &usize| crate_root_file(*address).is_some_and(is_judge_code);
+        let addresses = self.user_addresses().filter(|address| !is_in_judge(address));
+        addresses.flat_map(resolve_calls).filter(|call| !call.is_judge_code).collect()
+    }
+
+    /// Returns whether the thread waits for a `Mutex` or an `RwLock` of the standard library,
+    /// rather than on a condition variable.
+    pub(crate) fn is_in_std_lock(&self) -> bool {
+        const WAITING_FUNCTIONS: [&str; 3] =
+            ["lock_contended", "read_contended", "write_contended"];
+        let is_in_std = |address: &usize| {
+            crate_root_file(*address).is_some_and(|root| root.ends_with("library/std/src/lib.rs"))
         };
-        let user_calls = self.user_addresses().flat_map(resolve_calls);
-        let submission_calls =
-            user_calls.skip_while(|call| call.is_judge_code).take_while(|call| !call.is_judge_code);
-        let mut calls: Vec<String> = submission_calls.map(format_call).collect();
-        calls.dedup();
-        calls.truncate(Self::MAX_SHOWN_CALLS);
-        calls
+        let addresses = self.addresses[..self.count].iter().copied().filter(is_in_std);
+        let mut names = addresses.filter_map(function_name);
+        names.any(|name| WAITING_FUNCTIONS.iter().any(|function| name.contains(function)))
     }
 
     /// Returns the source location of the innermost call in the submission's code. Also returns the
@@ -165,6 +171,19 @@ impl Frames {
         let addresses = self.addresses[..self.count].iter().copied();
         addresses.filter(|address| crate_root_file(*address).is_none_or(is_user_code))
     }
+}
+
+/// Formats the innermost `calls`, each as `function at file:line`. Repeated recursive calls are
+/// listed once.
+pub(crate) fn format_calls(calls: &[ResolvedCall]) -> Vec<String> {
+    let format_call = |call: &ResolvedCall| {
+        let function = call.function.as_deref().unwrap_or("a closure");
+        format!("{function} at {}", without_column(&call.location))
+    };
+    let mut lines: Vec<String> = calls.iter().map(format_call).collect();
+    lines.dedup();
+    lines.truncate(MAX_SHOWN_CALLS);
+    lines
 }
 
 /// Resolves the calls at `address`, except for calls in the runtime and the standard library. One

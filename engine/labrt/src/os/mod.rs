@@ -41,7 +41,7 @@ pub mod worker;
 use std::ptr;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-pub(crate) use frames::{Frames, format_panic_location};
+pub(crate) use frames::{Frames, format_calls, format_panic_location};
 
 /// Exits the process immediately, without running destructors or exit handlers and without flushing
 /// buffers. Use it after the verdict of a run, when lab threads may still be suspended.

@@ -31,6 +31,11 @@ pub(crate) fn format_call_site(location: &Location<'_>) -> Option<String> {
     (!location.file().ends_with("labrt/src/os/interpose.rs")).then(|| location.to_string())
 }
 
+/// Shortens a location of the form `file:line:column` to `file:line`.
+pub(crate) fn without_column(location: &str) -> &str {
+    location.rsplit_once(':').map_or(location, |(file_and_line, _)| file_and_line)
+}
+
 /// Returns whether `file`, a result of [`display_path`], is inside `folder`. `folder` is relative
 /// to the `engine` folder, so it starts with a crate name such as `labrt`.
 pub(super) fn is_in_engine_folder(file: &Path, folder: &str) -> bool {

@@ -118,10 +118,10 @@ pub(crate) fn run(config: &Config, main: Box<dyn FnOnce() + Send>) -> (EndReason
 
 /// Runs the body of a lab thread. An uncaught panic ends the run that the thread belongs to, if
 /// any.
-fn run_body(world: Option<&'static RealWorld>, label: &str, body: impl FnOnce()) {
+fn run_body(world: Option<&'static RealWorld>, body: impl FnOnce()) {
     let Err(panic) = panics::catch_panic(body) else { return };
     if let Some(world) = world {
-        world.end(EndReason::Verdict(panic.into_verdict(label)));
+        world.end(EndReason::Verdict(panic.into_verdict()));
     }
 }
 

@@ -112,9 +112,8 @@ pub(crate) fn spawn(world: Option<&'static RealWorld>, mut identity: ThreadIdent
     let info = ThreadInfo { identity, ordinal: pool.created };
     let job: Job = Box::new(move || {
         context::enter_real(world);
-        let label = info.label().to_string();
         CURRENT_THREAD.set(info);
-        run_body(world, &label, body);
+        run_body(world, body);
         if let Some(group) = CURRENT_THREAD.take().identity.group {
             group.remove_thread();
         }

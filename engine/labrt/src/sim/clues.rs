@@ -9,7 +9,7 @@ use protocol::clue::{Clue, WAITS_WITH_LOCK};
 use protocol::hint::Part;
 
 use super::task::{Slot, Status, WaitFor};
-use super::{Sim, SimCore, deadlock};
+use super::{Sim, SimCore};
 use crate::os::source_paths;
 
 /// A thread that blocks while it holds a lock is reported once it has delayed other threads for
@@ -68,7 +68,7 @@ impl SimCore {
         let task = self.tasks.get(slot);
         let is_voluntary_wait = matches!(
             task.status,
-            Status::Blocked(Sleep | Condvar | Send | Receive | Select | Reply | Join(_))
+            Status::Blocked(Sleep | Condvar | Send(_) | Receive(_) | Select | Reply(_) | Join(_))
         );
         // During stalls, a wait that is normally short can take long.
         let is_excused = task.is_crashed || self.stalls.are_possible(self.now);
@@ -92,7 +92,7 @@ impl SimCore {
             return;
         }
         std::hint::cold_path();
-        let thread = deadlock::thread_snapshot(task, self);
+        let Some(thread) = self.snapshot_of(std::iter::once(task)).resolve().pop() else { return };
         let location = thread.at.filter(|location| source_paths::is_submission_code(location));
         let Some((wait, location)) = thread.wait.zip(location) else { return };
         let thread_noun = if waiter_count == 1 { "thread" } else { "threads" };

@@ -1,18 +1,123 @@
-//! Detects a deadlock as soon as a cycle of waiting threads forms, and describes the state of
-//! threads.
+//! Decides when to search the threads of a simulation for a deadlock.
 //!
 //! It is not enough to check whether no thread can run and no timer is set. That almost never
-//! happens in a cluster, because other servers keep ticking and the test keeps polling. Whenever a
-//! thread blocks, the runtime therefore follows the chain from the lock to its holder, then to the
-//! lock that the holder waits for, and so on.
+//! happens in a cluster, because other servers keep ticking and the test keeps polling. The runtime
+//! therefore searches at three other times:
+//!
+//! - When a thread blocks on a lock or a `join`. A cycle of such waits is certain to last forever.
+//! - Periodically, if threads have been blocked for long. A test cannot notice such a deadlock if
+//!   its own call to the server is blocked, because the test checks its deadlines between calls.
+//! - When the run fails for another reason. Only this search accepts weaker evidence, because it
+//!   cannot turn a pass into a failure.
 
 use std::time::Duration;
 
 use super::SimCore;
 use super::locks::{Lock, Slab};
+use super::snapshot::Snapshot;
 use super::task::{Status, Task, TaskRef, Tasks, WaitFor};
-use crate::os::source_paths;
-use crate::waits::{Held, Thread, Wait};
+use crate::time::to_nanos;
+use crate::verdict::{RuntimeFailure, VerdictKind};
+use crate::waits::{self, ENDLESS_WAIT, LONG_WAIT};
+use crate::world::EndReason;
+
+/// The interval between two periodic checks, in simulated nanoseconds.
+const CHECK_INTERVAL_NS: u64 = 2_000_000_000;
+/// Each search that finds nothing doubles the interval, up to this number of nanoseconds.
+const MAX_CHECK_INTERVAL_NS: u64 = 64_000_000_000;
+/// If this many threads wait endlessly for locks, the run is treated as if it had already failed.
+/// The threads would otherwise use up the run's memory.
+const MAX_ENDLESS_LOCK_WAITS: usize = 2_000;
+
+/// The state of the periodic search.
+pub(super) struct DeadlockSearch {
+    interval_ns: u64,
+    /// Whether a thread has long been waiting for an RPC while it blocks another thread. A guest
+    /// simulation reports this to its host.
+    pub(super) is_blocked_by_rpc: bool,
+}
+
+impl Default for DeadlockSearch {
+    fn default() -> Self {
+        Self { interval_ns: CHECK_INTERVAL_NS, is_blocked_by_rpc: false }
+    }
+}
+
+impl SimCore {
+    /// Ends the simulation if it has exceeded its time limit or is deadlocked. Otherwise, sets the
+    /// time of the next check.
+    #[cold]
+    pub(super) fn check_periodically(&mut self) {
+        let failure = if self.now > self.time_limit {
+            Some(self.time_limit_failure())
+        } else {
+            self.find_lasting_deadlock()
+        };
+        self.ending = failure.map(EndReason::Verdict);
+        let next_search = self.now.saturating_add(self.deadlock_search.interval_ns);
+        self.next_check = next_search.min(self.time_limit);
+    }
+
+    fn find_lasting_deadlock(&mut self) -> Option<RuntimeFailure> {
+        let mut lock_waits = 0;
+        let (mut has_chain, mut is_blocked_by_rpc) = (false, false);
+        for task in self.tasks.iter() {
+            let Some(wait) = self.long_wait(task, ENDLESS_WAIT) else { continue };
+            lock_waits += usize::from(matches!(wait, WaitFor::Lock(_) | WaitFor::StdLock));
+            let receiver = wait.peer().filter(|_| matches!(wait, WaitFor::Send(_)));
+            let blockers = blockers(task.status, &self.locks).chain(receiver);
+            for blocker in blockers.filter_map(|blocker| self.tasks.get_if_alive(blocker)) {
+                let is_blocked = self.long_wait(blocker, ENDLESS_WAIT).is_some();
+                has_chain |= is_blocked;
+                is_blocked_by_rpc |= is_blocked && blocker.call.is_some();
+            }
+        }
+        let is_overrun = lock_waits >= MAX_ENDLESS_LOCK_WAITS;
+        if !has_chain && !is_overrun {
+            return None;
+        }
+        let search = &mut self.deadlock_search;
+        search.interval_ns = MAX_CHECK_INTERVAL_NS.min(2 * search.interval_ns);
+        search.is_blocked_by_rpc = is_blocked_by_rpc;
+        self.exclude_pauses_from_waits();
+        let now = Duration::from_nanos(self.now);
+        if is_overrun {
+            waits::deadlock(&[self.snapshot(None).resolve()], now)
+        } else {
+            waits::lasting_cycle(&[self.snapshot(None).unresolved()], now)
+        }
+    }
+
+    /// Returns the wait of `task` if the wait has no timeout and has lasted at least `min_time`.
+    /// The threads of crashed servers are ignored, because the test may have blocked them.
+    fn long_wait(&self, task: &Task, min_time: Duration) -> Option<WaitFor> {
+        let Status::Blocked(wait) = task.status else { return None };
+        let is_long = self.now.saturating_sub(task.wait_start) >= to_nanos(min_time);
+        (is_long && !task.has_timeout() && !task.is_crashed).then_some(wait)
+    }
+
+    /// Returns a snapshot of the threads at the end of the simulation. The snapshot is empty if the
+    /// threads cannot be deadlocked, as in most runs.
+    pub(super) fn final_snapshot(&self) -> Snapshot {
+        use WaitFor::{Join, Lock, Reply, Send, StdLock};
+        let is_suspect = |task: &Task| {
+            let wait = self.long_wait(task, LONG_WAIT);
+            matches!(wait, Some(Lock(_) | StdLock | Send(_) | Join(_) | Reply(_)))
+        };
+        if self.tasks.iter().any(is_suspect) { self.snapshot(None) } else { Snapshot::default() }
+    }
+
+    /// Replaces the failure with which the simulation has ended, if a deadlock explains it.
+    pub(super) fn blame_deadlock(&mut self, threads: &Snapshot) {
+        let Some(EndReason::Verdict(failure)) = &mut self.ending else { return };
+        if matches!(failure.kind, VerdictKind::TimeLimit | VerdictKind::TooManyThreads)
+            && let Some(deadlock) =
+                waits::deadlock(&[threads.clone().resolve()], Duration::from_nanos(self.now))
+        {
+            *failure = deadlock.followed_by(&failure.message);
+        }
+    }
+}
 
 /// A thread that waits at least this many simulated nanoseconds for a lock is mentioned in the
 /// notes of the run.
@@ -71,100 +176,4 @@ fn search_path(
         path.pop();
     }
     false
-}
-
-/// Describes what a thread is waiting for, such as `server 1/ticker waits at server.rs:10:5 for
-/// lock 4, which is held by server 1/applier (locked at apply.rs:3:9)`. The lock's ID distinguishes
-/// locks that are taken on the same line.
-pub(super) fn describe(task: &Task, core: &SimCore) -> String {
-    let label = task.label();
-    let Status::Blocked(wait) = task.status else {
-        return format!("{label} is ready to run, and was last seen at {}", task.location);
-    };
-    let holders = match wait {
-        WaitFor::Lock(lock) => describe_holders(core.locks.get(lock), &core.tasks),
-        WaitFor::Join(other) => core
-            .tasks
-            .get_if_alive(other)
-            .map_or(String::new(), |other| format!(" ({})", other.label())),
-        _ => String::new(),
-    };
-    let futex_location =
-        (wait == WaitFor::StdLock).then(|| core.futexes.wait_location(core.tasks.waiter(task)));
-    let location = futex_location
-        .flatten()
-        .or_else(|| last_call_location(task))
-        .unwrap_or_else(|| task.location.to_string());
-    match wait {
-        WaitFor::Lock(lock) => {
-            let writer_hint = if core.locks.get(lock).blocks_new_readers() {
-                ". New readers cannot take a read-write lock while a writer is waiting"
-            } else {
-                ""
-            };
-            format!("{label} waits at {location} for lock {lock}{holders}{writer_hint}")
-        }
-        _ => format!("{label} waits at {location} for {}{holders}", wait.description()),
-    }
-}
-
-/// Returns a snapshot of a thread's state, including its wait and the locks that it holds.
-pub(super) fn thread_snapshot(task: &Task, core: &SimCore) -> Thread {
-    let wait = match task.status {
-        // Report a thread that the scheduling policy has delayed as runnable, because it only waits
-        // to be scheduled.
-        Status::Blocked(wait) if wait != WaitFor::Delay => Some(wait),
-        _ => None,
-    };
-    let waiter = core.tasks.waiter(task);
-    let location = match (wait, task.call) {
-        (Some(WaitFor::StdLock), _) => core.futexes.wait_location(waiter),
-        (_, Some(call)) => call.at.map(ToString::to_string),
-        _ => last_call_location(task),
-    };
-    let task_ref = TaskRef { slot: waiter.slot, ordinal: task.ordinal };
-    Thread {
-        name: task.label(),
-        wait: wait.map(|wait| Wait {
-            what: task.call.map_or(wait.description(), |call| call.awaits).to_owned(),
-            lock: if let WaitFor::Lock(lock) = wait { Some(lock) } else { None },
-            since: Some(Duration::from_nanos(task.wait_start)),
-        }),
-        at: location,
-        holds: if task.held_lock_count == 0 {
-            Vec::new()
-        } else {
-            held_locks(task_ref, &core.locks)
-        },
-    }
-}
-
-/// Returns the source location of a thread's last call into labrt.
-fn last_call_location(task: &Task) -> Option<String> {
-    source_paths::format_call_site(task.location)
-        .or_else(|| task.sleep_backtrace.as_ref()?.user_location())
-}
-
-/// Returns the locks that a thread holds.
-fn held_locks(task: TaskRef, locks: &Slab<Lock>) -> Vec<Held> {
-    let to_held_lock = |(lock_id, lock): (usize, &Lock)| {
-        let hold = lock.holds().iter().find(|hold| hold.task == task)?;
-        Some(Held { lock: lock_id as u32, at: hold.taken_at.to_string() })
-    };
-    locks.iter().enumerate().filter_map(to_held_lock).collect()
-}
-
-fn describe_holders(lock: &Lock, tasks: &Tasks) -> String {
-    let names: Vec<String> = lock
-        .holds()
-        .iter()
-        .map(|hold| match tasks.get_if_alive(hold.task) {
-            Some(holder) => format!("{} (locked at {})", holder.label(), hold.taken_at),
-            None => format!("a thread that has exited (locked at {})", hold.taken_at),
-        })
-        .collect();
-    if names.is_empty() {
-        return String::new();
-    }
-    format!(", which is held by {}", names.join(" and "))
 }

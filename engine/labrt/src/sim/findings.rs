@@ -4,17 +4,15 @@ use std::panic::Location;
 use std::time::Duration;
 
 use protocol::Warning;
-use protocol::hint::Part;
 
 use super::SimCore;
 use super::busy::MAX_BUSY_STEPS;
 use super::deadlock::{self, LONG_WAIT_NS};
 use super::locks::LockHold;
 use super::task::{Slot, Status, Task, WaitFor};
-use crate::group::Group;
 use crate::os::{Frames, source_paths};
 use crate::verdict::{RuntimeFailure, VerdictKind};
-use crate::waits::{Thread, describe_waits, explained, has_culprit};
+use crate::waits::{self, deadlock_text, describe_waits, explained, has_culprit};
 use crate::world::EndReason;
 
 /// Explains why a thread that already holds a read lock can block when it takes the same read lock
@@ -23,15 +21,11 @@ const WRITER_WAITS_HINT: &str =
     "while a writer is waiting for a read-write lock, no thread can take a new read lock";
 
 impl SimCore {
-    pub(super) fn describe(&self, task: &Task) -> String {
-        deadlock::describe(task, self)
-    }
-
-    /// Creates a failure whose details describe what all threads are waiting for, grouped by cause.
+    /// Creates a failure whose details describe the threads that may have caused it.
     #[track_caller]
-    fn failure_with_waits(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
+    pub(super) fn failure_with_waits(&self, kind: VerdictKind, message: String) -> RuntimeFailure {
         let now = Duration::from_nanos(self.now);
-        let threads = [self.threads(None)];
+        let threads = [self.snapshot(None).resolve()];
         let has_culprit = has_culprit(&threads, now);
         if has_culprit {
             self.clues.dismiss();
@@ -40,37 +34,6 @@ impl SimCore {
         let mut failure = RuntimeFailure::new(kind, message).with_details(details);
         failure.key = failure.key.with(has_culprit);
         failure
-    }
-
-    /// Returns the state of each thread, in order of creation. If `group` is given, only its
-    /// members are included.
-    ///
-    /// Without a group, the threads of crashed servers are omitted, unless one of them holds a lock
-    /// that a thread of a running server is waiting for.
-    pub(super) fn threads(&self, group: Option<&Group>) -> Vec<Thread> {
-        let waits_for_crashed = |task: &Task| {
-            let Status::Blocked(WaitFor::Lock(lock)) = task.status else { return false };
-            !task.is_crashed && self.has_crashed_holder(lock)
-        };
-        let include_crashed = group.is_some() || self.live_tasks(None).any(waits_for_crashed);
-        let tasks = self.live_tasks(group).filter(|task| include_crashed || !task.is_crashed);
-        tasks.map(|task| deadlock::thread_snapshot(task, self)).collect()
-    }
-
-    /// Returns whether a thread of a crashed server holds `lock`.
-    fn has_crashed_holder(&self, lock: u32) -> bool {
-        let holds = self.locks.get(lock).holds().iter();
-        holds.filter_map(|hold| self.tasks.get_if_alive(hold.task)).any(|holder| holder.is_crashed)
-    }
-
-    /// Returns the live tasks in order of creation. If `group` is given, only its members are
-    /// included.
-    pub(super) fn live_tasks(&self, group: Option<&Group>) -> impl Iterator<Item = &Task> {
-        self.tasks.in_creation_order().into_iter().filter(move |task| {
-            group.is_none_or(|group| {
-                task.group.as_ref().is_some_and(|task_group| task_group.is_same_group(group))
-            })
-        })
     }
 
     #[cold]
@@ -89,7 +52,14 @@ impl SimCore {
         let message = format!(
             "{subject} forever, because no running thread or timer is left to end the wait"
         );
-        self.failure_with_waits(VerdictKind::Deadlock, message)
+        let threads = [self.snapshot(None).resolve()];
+        let mut failure = waits::standstill_deadlock(&threads).unwrap_or_else(|| {
+            // List the idle threads too, because one of them should have been woken.
+            let details = waits::told(&threads, Duration::from_nanos(self.now));
+            self.failure_with_waits(VerdictKind::Deadlock, message).with_details(details)
+        });
+        failure.has_stopped_clock = true;
+        failure
     }
 
     /// Checks whether the running thread, which has just blocked, is deadlocked. Returns a failure
@@ -103,15 +73,10 @@ impl SimCore {
             let lock = self.locks.get(lock);
             let holds = lock.holds();
             if let Some(own_hold) = holds.iter().find(|hold| hold.task == current) {
-                let message = format!(
-                    "{} waits for a lock that it already holds. The thread first took the lock at \
-                     {}. Release the lock before taking it again",
-                    task.label(),
-                    own_hold.taken_at
-                );
-                let hint = lock.is_shared().then(|| WRITER_WAITS_HINT.to_owned());
-                let verdict =
-                    deadlock_failure(task, message).with_details(hint.into_iter().collect());
+                let message = format!("{} waits for a lock that it already holds", task.label());
+                let mut details = vec![format!("the thread took the lock at {}", line(own_hold))];
+                details.extend(lock.is_shared().then(|| WRITER_WAITS_HINT.to_owned()));
+                let verdict = deadlock_failure(task, message).with_details(details);
                 // Show the backtrace. If a helper function takes the lock both times, the two
                 // source locations are the same, and only the callers reveal the mistake.
                 return Some(verdict.with_backtrace(&Frames::capture()));
@@ -126,30 +91,17 @@ impl SimCore {
             }
         }
         let cycle = deadlock::find_cycle(current, &self.tasks, &self.locks)?;
-        let cycle_tasks: Vec<_> =
-            cycle.iter().filter_map(|task| self.tasks.get_if_alive(*task)).collect();
-        let names: Vec<String> = cycle_tasks.iter().map(|task| task.label()).collect();
-        let details = cycle_tasks.iter().map(|task| self.describe(task)).collect();
-        let waits_for_lock =
-            |task: &&Task| matches!(task.status, Status::Blocked(WaitFor::Lock(_)));
-        // Blame the order of the locks only if every thread holds a lock and waits for a lock. A
-        // deadlock can also occur because a reader of an `RwLock` is queued behind a waiting
-        // writer.
-        let holds_and_waits = |task: &&Task| task.held_lock_count > 0 && waits_for_lock(task);
-        let failure = if let [name] = &names[..] {
-            let message = format!("{name} called `join` on itself, so the thread waits forever");
-            deadlock_failure(task, message)
-        } else {
-            let names = names.join(" and ");
-            let message =
-                format!("{names} wait for each other, so none of these threads can continue");
-            let mut failure = deadlock_failure(task, message);
-            failure.hint = cycle_tasks.iter().all(holds_and_waits).then(|| {
-                Box::new(Part::Locking.advise("All threads must take the locks in the same order"))
-            });
-            failure
+        let cycle_tasks = || cycle.iter().filter_map(|task| self.tasks.get_if_alive(*task));
+        let threads = self.snapshot_of(cycle_tasks()).unresolved();
+        let mut failure = deadlock_text::cycle(&threads.iter().collect::<Vec<_>>());
+        let awaits_blocked_read_lock = |task: &Task| {
+            let Status::Blocked(WaitFor::Lock(lock)) = task.status else { return false };
+            self.locks.get(lock).blocks_new_readers()
         };
-        Some(failure.with_details(details).with_hidden_backtrace(&Frames::capture()))
+        if cycle_tasks().any(awaits_blocked_read_lock) {
+            failure.details.push(WRITER_WAITS_HINT.to_owned());
+        }
+        Some(failure.with_hidden_backtrace(&Frames::capture()))
     }
 
     /// Called when the running thread exits. Ends the simulation with a failure if the thread still
@@ -208,7 +160,7 @@ impl SimCore {
         if contended_locks.is_empty() {
             return;
         }
-        let mut threads = self.threads(None);
+        let mut threads = self.snapshot(None).resolve();
         threads.retain_mut(|thread| {
             thread.holds.retain(|held| contended_locks.contains(&held.lock));
             let lock = thread.wait.as_ref().and_then(|wait| wait.lock);
@@ -223,13 +175,15 @@ impl SimCore {
 /// Returns the failure for a thread that waits for a lock whose holder has exited.
 #[cold]
 fn abandoned_lock_failure(blocked_task: &Task, hold: &LockHold) -> RuntimeFailure {
-    let message = format!(
-        "{} waits for a lock that will never be released. Another thread took the lock at {}, and \
-         exited without releasing it",
-        blocked_task.label(),
-        hold.taken_at
-    );
-    deadlock_failure(blocked_task, message)
+    let message = format!("{} waits for a lock that will never be released", blocked_task.label());
+    let detail =
+        format!("another thread took the lock at {}, and exited without releasing it", line(hold));
+    deadlock_failure(blocked_task, message).with_details(vec![detail])
+}
+
+/// Returns the line on which a lock was taken, as `file:line`.
+fn line(hold: &LockHold) -> String {
+    format!("{}:{}", hold.taken_at.file(), hold.taken_at.line())
 }
 
 #[track_caller]

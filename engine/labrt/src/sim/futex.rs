@@ -5,10 +5,11 @@
 //! thread, so that std's locks work inside a simulation. Addresses are only compared for equality,
 //! never by order.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Sim;
-use super::task::{WaitFor, Waiter, WakeReason};
+use super::task::{Slot, WaitFor, Waiter, WakeReason};
 use crate::os::{self, Frames};
 
 /// The threads that are waiting on futexes, in order of arrival.
@@ -17,20 +18,22 @@ pub(crate) struct Futexes {
     waits: Vec<FutexWait>,
 }
 
-struct FutexWait {
+pub(super) struct FutexWait {
     address: usize,
     /// The value of the futex when the wait started.
     value: u32,
     waiter: Waiter,
     /// The backtrace of the waiting thread.
-    frames: Frames,
+    pub(super) frames: Box<Frames>,
+    /// The time at which the futex last woke another thread, in simulated nanoseconds. For a lock,
+    /// this shows that the lock was released in the meantime.
+    pub(super) last_wake: u64,
 }
 
 impl Futexes {
-    /// Returns the source location at which `waiter` started to wait on a futex, as
-    /// `file:line:column`.
-    pub(super) fn wait_location(&self, waiter: Waiter) -> Option<String> {
-        self.waits.iter().find(|wait| wait.waiter == waiter)?.frames.user_location()
+    /// Returns the waits, keyed by the slot of the waiting thread.
+    pub(super) fn by_slot(&self) -> BTreeMap<Slot, &FutexWait> {
+        self.waits.iter().map(|wait| (wait.waiter.slot, wait)).collect()
     }
 
     /// Removes and returns the waiters whose futex value has changed.
@@ -73,10 +76,10 @@ impl Sim {
     /// if the wait timed out.
     pub(crate) fn futex_wait(&self, address: usize, value: u32, deadline: Option<u64>) -> bool {
         let waiter = self.next_waiter();
-        let frames = Frames::capture();
+        let frames = Box::new(Frames::capture());
         let location = {
             let mut core = self.core.borrow_mut();
-            core.futexes.waits.push(FutexWait { address, value, waiter, frames });
+            core.futexes.waits.push(FutexWait { address, value, waiter, frames, last_wake: 0 });
             core.tasks.get(core.current_slot).location
         };
         let wake_reason = self.block(WaitFor::StdLock, 0, deadline, location);
@@ -100,6 +103,10 @@ impl Sim {
             drop(core);
             woken_count += usize::from(self.wake(waiter, 0));
         }
+        let core = &mut *self.core.borrow_mut();
+        for wait in core.futexes.waits.iter_mut().filter(|wait| wait.address == address) {
+            wait.last_wake = core.now;
+        }
         woken_count
     }
 }
@@ -115,7 +122,8 @@ mod tests {
         let word = AtomicU32::new(2);
         let address = word.as_ptr().expose_provenance();
         let waiter = Waiter { slot: 0, wait_id: 0 };
-        let wait = FutexWait { address, value: 2, waiter, frames: Frames::capture() };
+        let frames = Box::new(Frames::capture());
+        let wait = FutexWait { address, value: 2, waiter, frames, last_wake: 0 };
         let mut futexes = Futexes { waits: vec![wait] };
         let release = || word.store(0, Ordering::SeqCst);
         assert_eq!(futexes.poll_changed(false, release), []);

@@ -17,7 +17,8 @@
 //! | [`timers`] | stores the deadlines of blocked threads |
 //! | [`locks`] | tracks the holders and waiters of each lock |
 //! | [`sync`] | implements the operations on locks and condition variables |
-//! | [`deadlock`] | finds cycles of waiting threads, and describes threads |
+//! | [`deadlock`] | decides when to search for a deadlock |
+//! | [`snapshot`] | takes snapshots of the threads |
 //! | [`findings`] | turns detected problems into failures and notes |
 //! | [`futex`] | simulates the futexes that the standard library's locks use |
 //! | [`busy`] | detects busy-waiting threads |
@@ -39,6 +40,7 @@ mod machines;
 pub(crate) mod policy;
 mod probe;
 mod scheduler;
+mod snapshot;
 mod stalls;
 mod state;
 mod sync;
@@ -68,6 +70,7 @@ use crate::waits::{self, BlockingCall};
 use crate::world::{Config, EndReason};
 
 use coroutine::RESERVE_BYTES;
+pub use snapshot::Snapshot;
 pub(crate) use state::SimCore;
 pub(crate) use sync::ObjectKind;
 use task::{Job, TaskRef, ThreadIdentity, Waiter};
@@ -208,6 +211,17 @@ impl Sim {
         core.tasks.get(core.current_slot).ordinal
     }
 
+    #[inline]
+    pub(crate) fn running_task(&self) -> TaskRef {
+        self.core.borrow().running_task()
+    }
+
+    /// Returns whether a thread has long been waiting for an RPC while it blocks another thread.
+    /// Each such observation is returned only once.
+    pub(crate) fn take_blocked_by_rpc(&self) -> bool {
+        std::mem::take(&mut self.core.borrow_mut().deadlock_search.is_blocked_by_rpc)
+    }
+
     /// Returns the caller ID that `Builder::works_for` set for the running thread, if any.
     pub(crate) fn caller_id(&self) -> Option<u32> {
         let core = self.core.borrow();
@@ -221,12 +235,19 @@ impl Sim {
     }
 
     /// Sets the server that the running thread belongs to, and returns the previous server. Blocks
-    /// while the new server is paused.
-    pub(crate) fn set_server(&self, server: Option<Arc<str>>) -> Option<Arc<str>> {
+    /// while the new server is paused. `is_entering` is `false` if the thread returns to its
+    /// earlier server.
+    pub(crate) fn set_server(
+        &self,
+        server: Option<Arc<str>>,
+        is_entering: bool,
+    ) -> Option<Arc<str>> {
         let previous = {
             let core = &mut *self.core.borrow_mut();
             let task = core.tasks.get_mut(core.current_slot);
             task.is_crashed = false;
+            task.server_visits =
+                if is_entering { task.server_visits + 1 } else { task.server_visits - 1 };
             let previous = std::mem::replace(&mut task.server, server);
             core.show_to_debugger();
             previous
@@ -281,7 +302,7 @@ impl Sim {
     /// Returns the state of each thread, in order of creation. If `group` is given, only its
     /// members are included.
     pub(crate) fn threads(&self, group: Option<&Group>) -> Vec<waits::Thread> {
-        self.core.borrow().threads(group)
+        self.core.borrow().snapshot(group).resolve()
     }
 
     /// Returns the number of steps that all threads have taken so far.

@@ -8,6 +8,7 @@ use std::panic::Location;
 use std::sync::Arc;
 
 use super::coroutine::Worker;
+use super::state::NEVER;
 use crate::group::Group;
 use crate::os::Frames;
 use crate::waits::{BlockingCall, LOCK_WAIT};
@@ -57,11 +58,14 @@ pub(crate) enum WaitFor {
     /// The thread waits for the mutex or read-write lock with this ID.
     Lock(u32),
     Condvar,
-    Send,
-    Receive,
+    /// The thread sends on a channel. The field is the only receiving thread, if known.
+    Send(Option<TaskRef>),
+    /// The thread receives from a channel. The field is the only sending thread, if known.
+    Receive(Option<TaskRef>),
     Select,
-    /// The thread waits for the value of a `sync::Slot`, such as the reply to an RPC.
-    Reply,
+    /// The thread waits for the value of a `sync::Slot`, such as the reply to an RPC. The field is
+    /// the thread that will set the value, if known.
+    Reply(Option<TaskRef>),
     /// The thread waits for another thread to exit.
     Join(TaskRef),
     /// The thread waits on a lock or condition variable of the standard library.
@@ -72,6 +76,15 @@ pub(crate) enum WaitFor {
 }
 
 impl WaitFor {
+    /// Returns the thread that must end this wait, if the wait itself specifies that thread.
+    pub(crate) fn peer(self) -> Option<TaskRef> {
+        match self {
+            Self::Send(peer) | Self::Receive(peer) | Self::Reply(peer) => peer,
+            Self::Join(peer) => Some(peer),
+            _ => None,
+        }
+    }
+
     /// Returns a description that completes the phrase "waits for …" in messages.
     pub(crate) fn description(self) -> &'static str {
         match self {
@@ -81,10 +94,10 @@ impl WaitFor {
             Self::Sleep => "a `sleep` call to return",
             Self::Lock(_) => LOCK_WAIT,
             Self::Condvar => "a condition variable",
-            Self::Send => "a `send` on a channel to complete",
-            Self::Receive => "a message from a channel",
+            Self::Send(_) => "a `send` on a channel to complete",
+            Self::Receive(_) => "a message from a channel",
             Self::Select => "a channel in a `select!` to become ready",
-            Self::Reply => "a reply",
+            Self::Reply(_) => "a reply",
             Self::Join(_) => "a thread to exit",
             Self::StdLock => "a lock or condition variable from `std::sync`",
             Self::External => "an external event, such as input from another process",
@@ -114,6 +127,7 @@ pub(crate) struct ThreadIdentity {
 
 /// The state of one lab thread in a simulation.
 pub(crate) struct Task {
+    pub(crate) slot: Slot,
     pub(crate) ordinal: u32,
     pub(crate) status: Status,
     /// The ID of the thread's current or next wait. It is incremented whenever a wait ends.
@@ -122,9 +136,12 @@ pub(crate) struct Task {
     /// The start of the current wait, in simulated nanoseconds. It is moved forward to exclude the
     /// pauses of the thread's server.
     pub(crate) wait_start: u64,
-    /// The deadline of the most recent wait with a timeout, in simulated nanoseconds on the
-    /// thread's local clock.
+    /// The deadline of the most recent wait, in simulated nanoseconds on the thread's local clock.
+    /// It is `NEVER` if that wait has no timeout.
     pub(crate) deadline: u64,
+    /// Number of nested calls in which the thread, usually a thread of the test, [runs as a
+    /// server](crate::thread::with_server).
+    pub(crate) server_visits: u32,
     /// Whether the thread is [exempt](crate::machine::outside) from the pauses and the clock drift
     /// of its server.
     pub(crate) is_off_machine: bool,
@@ -164,6 +181,11 @@ pub(crate) struct Task {
 }
 
 impl Task {
+    /// Returns whether the current wait ends at a deadline.
+    pub(crate) fn has_timeout(&self) -> bool {
+        self.deadline != NEVER
+    }
+
     /// Returns whether the thread belongs to `server`.
     pub(crate) fn belongs_to(&self, server: &str) -> bool {
         self.server.as_deref() == Some(server)
@@ -233,13 +255,16 @@ impl Tasks {
         self.created_count += 1;
         self.live_count += 1;
         let reused_slot = self.free_slots.pop();
+        let slot = reused_slot.unwrap_or(self.slots.len() as Slot);
         let task = Task {
+            slot,
             ordinal,
             status: Status::Runnable,
             wait_id: reused_slot.map_or(0, |slot| self.slots[slot as usize].wait_id),
             wake_reason: WakeReason::Notified(0),
             wait_start: 0,
             deadline: 0,
+            server_visits: 0,
             is_off_machine: false,
             is_crashed: false,
             is_exempt_from_stalls: false,
@@ -258,13 +283,11 @@ impl Tasks {
             job: Some(job),
             worker: Some(worker),
         };
-        let slot = if let Some(slot) = reused_slot {
+        if reused_slot.is_some() {
             self.slots[slot as usize] = task;
-            slot
         } else {
             self.slots.push(task);
-            self.slots.len() as Slot - 1
-        };
+        }
         TaskRef { slot, ordinal }
     }
 
@@ -306,12 +329,6 @@ impl Tasks {
         task.wait_id == waiter.wait_id && matches!(task.status, Status::Blocked(_))
     }
 
-    /// Returns the waiter for the current wait of `task`, which must be in this table.
-    pub(crate) fn waiter(&self, task: &Task) -> Waiter {
-        let slot = self.slots.iter().position(|other| other.ordinal == task.ordinal);
-        Waiter { slot: slot.unwrap_or_default() as Slot, wait_id: task.wait_id }
-    }
-
     /// Decrements the number of locks that the thread holds.
     #[inline]
     pub(crate) fn record_unlock(&mut self, task: TaskRef) {
@@ -332,14 +349,18 @@ impl Tasks {
     }
 
     /// Returns the live threads, in no particular order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Task> {
+        self.slots.iter().filter(|task| task.status != Status::Free)
+    }
+
+    /// Returns the live threads, in no particular order.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Task> {
         self.slots.iter_mut().filter(|task| task.status != Status::Free)
     }
 
     /// Returns the live threads, in order of creation.
     pub(crate) fn in_creation_order(&self) -> Vec<&Task> {
-        let mut tasks: Vec<&Task> =
-            self.slots.iter().filter(|task| task.status != Status::Free).collect();
+        let mut tasks: Vec<&Task> = self.iter().collect();
         tasks.sort_by_key(|task| task.ordinal);
         tasks
     }

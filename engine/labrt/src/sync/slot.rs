@@ -12,6 +12,7 @@ use crate::foreign_thread;
 use crate::real::pool;
 use crate::sim::Sim;
 use crate::sim::task::{WaitFor, Waiter};
+use crate::thread::Detached;
 
 /// How long a waiting thread spins on the real clock if the value is likely to arrive soon.
 const SPIN_DURATION: Duration = Duration::from_micros(30);
@@ -97,7 +98,14 @@ impl<T> Slot<T> {
     /// Panics if the value was already taken.
     #[track_caller]
     pub fn wait(&self) -> T {
-        self.wait_for(WaitFor::Reply, Location::caller())
+        self.wait_for(WaitFor::Reply(None), Location::caller())
+    }
+
+    /// Like [`wait`](Self::wait), but tells the search for deadlocks that `thread` sets the value.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn wait_for_thread(&self, thread: Detached) -> T {
+        self.wait_for(WaitFor::Reply(thread.0), Location::caller())
     }
 
     /// Like [`wait`](Self::wait), but blocks for no longer than `timeout`. Returns `None` if no
@@ -109,7 +117,7 @@ impl<T> Slot<T> {
                 Runtime::Sim(sim) => {
                     let ns = u64::try_from(timeout.as_nanos()).unwrap_or(u64::MAX);
                     let deadline = sim.local_now().saturating_add(ns);
-                    self.wait_sim(sim, WaitFor::Reply, Some(deadline), Location::caller());
+                    self.wait_sim(sim, WaitFor::Reply(None), Some(deadline), Location::caller());
                 }
                 Runtime::Real => self.wait_real(Instant::now().checked_add(timeout)),
             }

@@ -220,7 +220,7 @@ impl Node {
 
     /// Returns the state of the node's threads, or an empty list if the node cannot report it. Call
     /// this only while the simulation is paused or after it has ended.
-    pub fn threads(&self) -> Vec<Thread> {
+    pub(super) fn threads(&self) -> Vec<Thread> {
         let Connection::Lockstep(turns) = &self.connection else { return Vec::new() };
         let Ok(mut turns) = turns.try_lock() else { return Vec::new() };
         let report = turns.exchange(Turn { events: vec![Event::Look], ..Turn::default() });

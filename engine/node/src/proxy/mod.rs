@@ -6,10 +6,11 @@
 
 mod connection;
 mod outputs;
+mod threads;
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use labapi::Process;
 use labapi::host::Launch;
@@ -36,6 +37,7 @@ pub struct SharedState {
     secret_hasher: DefaultHasher,
     busy_threads: Mutex<Vec<Busy>>,
     loss_cause: OnceLock<Cause>,
+    nodes: Mutex<Vec<Weak<Node>>>,
 }
 
 impl SharedState {
@@ -43,7 +45,13 @@ impl SharedState {
     pub fn new(spawner: Spawner, secret: &str) -> Self {
         let mut secret_hasher = DefaultHasher::new();
         secret_hasher.write(secret.as_bytes());
-        Self { spawner, secret_hasher, busy_threads: Mutex::default(), loss_cause: OnceLock::new() }
+        Self {
+            spawner,
+            secret_hasher,
+            busy_threads: Mutex::default(),
+            loss_cause: OnceLock::new(),
+            nodes: Mutex::default(),
+        }
     }
 
     /// Returns the busy-waiting threads that the nodes have reported, at most one per thread name.
@@ -60,6 +68,15 @@ impl SharedState {
     /// Kills all nodes, and waits until they have exited.
     pub fn stop_nodes(&self) {
         self.spawner.stop();
+        for node in self.running_nodes() {
+            node.printed.forward_to_log();
+        }
+    }
+
+    /// Returns the nodes that the test has not ended.
+    fn running_nodes(&self) -> Vec<Arc<Node>> {
+        let nodes = lock(&self.nodes).clone();
+        nodes.iter().filter_map(Weak::upgrade).filter(|node| !node.inbox().is_stopped).collect()
     }
 }
 
@@ -98,14 +115,17 @@ struct Inbox {
     /// event can wake it.
     wake_time: Option<Duration>,
     next_id: u32,
-    calls: BTreeMap<u32, PendingCall>,
-    requests: BTreeMap<u32, Slot<Answer>>,
+    calls: BTreeMap<u32, PendingCall<Value>>,
+    requests: BTreeMap<u32, PendingCall<Answer>>,
+    /// The ordinal numbers of the judge's threads that deliver the node's own RPCs, keyed by the ID
+    /// of the RPC.
+    rpc_threads: BTreeMap<u32, u32>,
     is_stopped: bool,
 }
 
-/// A thread of the judge that waits for the result of a call into the node.
-struct PendingCall {
-    answer: Slot<Value>,
+/// A thread of the judge that waits for the result of a call or an RPC into the node.
+struct PendingCall<T> {
+    answer: Slot<T>,
     /// The ordinal number of the waiting thread.
     thread: u32,
 }
@@ -149,6 +169,8 @@ impl Node {
             connection,
             printed,
         });
+        lock(&common.nodes).retain(|node| node.strong_count() > 0);
+        lock(&common.nodes).push(Arc::downgrade(&node));
         let thread_node = Arc::clone(&node);
         Builder::new().server(name).name("process").spawn(move || match reports {
             None => thread_node.run_turns(&launch),
@@ -167,21 +189,12 @@ impl Node {
         }
     }
 
-    /// Returns `false` after the test has ended the node.
-    pub fn is_running(&self) -> bool {
-        !self.inbox().is_stopped
-    }
-
-    /// Copies to the log the text that the node has printed since its last report.
-    pub fn forward_printed_text(&self) {
-        self.printed.forward_to_log();
-    }
-
     /// Forwards a peer's RPC request to the node and waits for the response.
     fn forward_request(&self, from: Option<usize>, method: &str, body: &[u8]) -> labrpc::Answer {
         let (answer, from) = (Slot::new(), from.map(|sender| sender as u32));
+        let request = PendingCall { answer: answer.clone(), thread: thread::ordinal() };
         let is_posted = self.post(|inbox, id| {
-            inbox.requests.insert(id, answer.clone());
+            inbox.requests.insert(id, request);
             Event::Request { id, from, method: method.to_owned(), body: body.to_vec() }
         });
         if !is_posted {
@@ -273,7 +286,7 @@ impl Process for Node {
             std::mem::take(&mut inbox.requests)
         };
         for caller in requests.into_values() {
-            caller.set(Err(CallError::Failed));
+            caller.answer.set(Err(CallError::Failed));
         }
         self.common.spawner.end(self.life);
         self.notify.notify_one();

@@ -53,7 +53,7 @@ impl Node {
             Output::Answer { id, result } => {
                 let caller = self.inbox().requests.remove(&id);
                 if let Some(caller) = caller {
-                    caller.set(result);
+                    caller.answer.set(result);
                 }
             }
             Output::Send { id, to, method, body, within } => {
@@ -85,6 +85,7 @@ impl Node {
             }
             Output::Clue(clue) => labrt::diagnosis::add_clue(clue),
             Output::Stall(report) => labrt::stall::add_report(report),
+            Output::BlockedByRpc => self.common.end_run_if_deadlocked(),
             Output::Note(note) => world::note(note),
             Output::Busy { thread, at } => {
                 let mut busy = lock(&self.common.busy_threads);
@@ -130,7 +131,9 @@ impl Node {
         let thread = caller.into_iter().fold(thread, Builder::works_for);
         thread.spawn(move || {
             let sent_at = machine::elapsed();
+            node.inbox().rpc_threads.insert(id, labrt::thread::ordinal());
             let result = answer::to_protocol(peer.exchange(&method, body));
+            node.inbox().rpc_threads.remove(&id);
             let now = machine::elapsed();
             if result.is_err() && now >= sent_at + LONG_TIMEOUT {
                 node.post_by(now + TIMEOUT_SLACK, Event::Reply { id, result });

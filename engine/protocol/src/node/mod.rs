@@ -36,9 +36,9 @@ pub mod turn;
 
 pub use object::{NodeCall, Object, Value};
 pub use serde_bytes::ByteBuf;
-pub use thread::{Held, Thread, Wait};
+pub use thread::{Held, Thread, Wait, WaitKind};
 #[cfg(feature = "judge")]
 pub use turn::{Answer, CONSTRUCTOR_CALL, CallError, Event, Output, Report, Start, Turn};
 
 /// Version of the protocol between the judge and a node. Both must use the same version.
-pub const VERSION: u32 = 10;
+pub const VERSION: u32 = 11;

@@ -234,6 +234,9 @@ pub enum Output {
     Clue(Clue),
     /// A place that a thread has reached for the first time, or at which a thread has stalled.
     Stall(StallReport),
+    /// A thread has long been waiting for an RPC while it blocks other threads. Only the judge can
+    /// tell whether this is a deadlock, because the RPC's handler runs in another node.
+    BlockedByRpc,
 }
 
 /// The result of an RPC, which is either the encoded reply or an error.

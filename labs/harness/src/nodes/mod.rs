@@ -7,19 +7,24 @@ pub(crate) mod affinity;
 
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use confine::Seal;
 use labapi::Submission;
 use labapi::host::Launch;
 use labkit::bookkeeping::Lock;
-use labrt::waits::Thread;
-use labrt::world::Busy;
+use labrt::host;
+use labrt::waits::{self, Thread};
+use labrt::world::{self, Busy};
 use node::proxy::{Node, SharedState};
 use node::spawner::Spawner;
 use protocol::node::{Object, Start, VERSION};
 use protocol::{Cause, Clock, NodeProgram, Policy};
+
+/// Maximum simulated time between the creation of a failure and the end of the failed test.
+const MAX_DROP_TIME: Duration = Duration::from_millis(100);
 
 /// All node processes of one run.
 pub(crate) struct Nodes {
@@ -27,7 +32,14 @@ pub(crate) struct Nodes {
     settings: Settings,
     /// Number of nodes that have been started so far.
     started_count: AtomicU64,
-    handles: Lock<Vec<Weak<Node>>>,
+    /// The state that `current_threads` saw last, and the time of that call.
+    latest_threads: Lock<Option<(Duration, RunThreads)>>,
+}
+
+/// The threads of all processes of a run, at one moment.
+pub(crate) struct RunThreads {
+    pub(crate) nodes: Vec<Vec<Thread>>,
+    pub(crate) judge: Vec<Thread>,
 }
 
 /// Settings that all nodes of a run share.
@@ -59,7 +71,7 @@ impl Nodes {
             common: Arc::new(SharedState::new(spawner, secret)),
             settings,
             started_count: AtomicU64::new(0),
-            handles: Lock::default(),
+            latest_threads: Lock::default(),
         }))
     }
 
@@ -81,28 +93,32 @@ impl Nodes {
         let nodes = Arc::clone(self);
         Submission::remote(Arc::new(move |launch| {
             let node = Node::spawn(&nodes.common, nodes.start_message(&launch), launch);
-            let mut handles = nodes.handles.lock();
-            handles.retain(|node| node.strong_count() > 0);
-            handles.push(Arc::downgrade(&node));
-            drop(handles);
             node.await_ready();
             node
         }))
     }
 
-    fn running_nodes(&self) -> Vec<Arc<Node>> {
-        self.handles
-            .lock()
-            .iter()
-            .filter_map(Weak::upgrade)
-            .filter(|node| node.is_running())
-            .collect()
+    /// Returns the threads of each running node. Call this from a thread of the test.
+    pub(crate) fn current_threads(&self) -> Vec<Vec<Thread>> {
+        let mut judge = waits::here();
+        let nodes = host::run_frozen(|| self.common.threads(&mut judge));
+        let threads = RunThreads { nodes: nodes.clone(), judge };
+        *self.latest_threads.lock() = Some((world::elapsed(), threads));
+        nodes
     }
 
-    /// Returns the state of the threads of each running node. Call this only while the simulation
-    /// is paused or after it has ended.
-    pub(crate) fn threads(&self) -> Vec<Vec<Thread>> {
-        self.running_nodes().iter().map(|node| node.threads()).collect()
+    /// Returns the threads of a run that has ended at the time `end`, with `judge` as the judge's
+    /// threads.
+    ///
+    /// A test that returns a failure drops its servers, which ends the nodes. The result is then
+    /// the state that the test saw when it created the failure, if the test has asked for it.
+    pub(crate) fn final_threads(&self, mut judge: Vec<Thread>, end: Duration) -> RunThreads {
+        let nodes = self.common.threads(&mut judge);
+        let latest = self.latest_threads.lock().take();
+        match latest {
+            Some((time, threads)) if nodes.is_empty() && end <= time + MAX_DROP_TIME => threads,
+            _ => RunThreads { nodes, judge },
+        }
     }
 
     /// Returns the busy-waiting threads that the nodes have reported, at most one per thread name.
@@ -119,9 +135,6 @@ impl Nodes {
     /// Terminates all nodes and waits until they have exited.
     pub(crate) fn stop(&self) {
         self.common.stop_nodes();
-        for node in self.running_nodes() {
-            node.forward_printed_text();
-        }
     }
 
     /// Builds the `Start` message for a new node. Each node gets a different seed.

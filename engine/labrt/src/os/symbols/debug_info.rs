@@ -46,6 +46,17 @@ pub(in crate::os) fn crate_root_file(address: usize) -> Option<&'static Path> {
     with_debug_info(address, |debug_info, address| debug_info.crate_root_file(address))
 }
 
+/// Returns the mangled name of the function that contains the return address `address` and was not
+/// inlined. Like [`crate_root_file`], this is faster than a [lookup](look_up).
+pub(in crate::os) fn function_name(address: usize) -> Option<&'static str> {
+    with_debug_info(address, |debug_info, address| {
+        if !debug_info.function_names.contains_key(&address) {
+            debug_info.function_names.insert(address, debug_info.name_in_symbol_table(address));
+        }
+        debug_info.function_names[&address]
+    })
+}
+
 kept_between_runs! {
     /// The contents of the executable, mapped into memory.
     static EXECUTABLE: OnceLock<Option<&'static [u8]>> = OnceLock::new();
@@ -65,6 +76,8 @@ struct DebugInfo {
     lines: Context<Bytes>,
     /// The results of earlier lookups, by address.
     symbols: BTreeMap<u64, &'static [Symbol<'static>]>,
+    /// The results of earlier searches in the symbol table, by address.
+    function_names: BTreeMap<u64, Option<&'static str>>,
 }
 
 /// Returns the contents of the executable. The first call maps the executable into memory.
@@ -95,7 +108,13 @@ impl DebugInfo {
         let dwarf = Dwarf::load(section).ok()?;
         let crates = read_crate_ranges(&dwarf);
         let lines = Context::from_dwarf(dwarf).ok()?;
-        Some(Self { file, crates, lines, symbols: BTreeMap::new() })
+        Some(Self {
+            file,
+            crates,
+            lines,
+            symbols: BTreeMap::new(),
+            function_names: BTreeMap::new(),
+        })
     }
 
     fn crate_root_file(&self, address: u64) -> Option<&'static Path> {
@@ -122,7 +141,13 @@ impl DebugInfo {
             let name = frame.function.as_ref().and_then(|function| function.raw_name().ok());
             let has_no_line =
                 frame.location.as_ref().is_none_or(|location| location.line.is_none());
-            let location = if has_no_line { self.line_before(address) } else { frame.location };
+            // Earlier instructions say nothing about the callers of an inlined function.
+            let is_innermost = symbols.is_empty();
+            let location = if has_no_line && is_innermost {
+                self.line_before(address)
+            } else {
+                frame.location
+            };
             let location = location.as_ref();
             symbols.push(Symbol {
                 file: location.and_then(|location| location.file).map(leak).map(Path::new),

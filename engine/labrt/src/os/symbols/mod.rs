@@ -21,7 +21,7 @@ mod debug_info;
 
 use std::path::Path;
 
-pub(super) use debug_info::crate_root_file;
+pub(super) use debug_info::{crate_root_file, function_name};
 pub use debug_info::{look_up, open};
 
 use super::executable::Executable;

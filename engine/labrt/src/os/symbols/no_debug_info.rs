@@ -20,3 +20,7 @@ pub fn look_up(_address: usize, _callback: impl FnMut(Symbol<'_>)) {}
 pub(in crate::os) fn crate_root_file(_address: usize) -> Option<&'static Path> {
     None
 }
+
+pub(in crate::os) fn function_name(_address: usize) -> Option<&'static str> {
+    None
+}

@@ -129,14 +129,13 @@ mod tests {
     #[test]
     fn thread_dump_computes_wait_times_with_the_clock_of_each_process() {
         let thread = |reason: &str, since| Thread {
-            name: String::new(),
             wait: Some(Wait {
                 what: reason.into(),
-                lock: None,
                 since: Some(Duration::from_secs(since)),
+                ..Wait::default()
             }),
             at: Some("src/lib.rs:7:1".into()),
-            holds: Vec::new(),
+            ..Thread::default()
         };
         let coordinator =
             label_threads("coordinator", vec![thread("a lock", 1), thread("a lock", 2)]);
