@@ -175,6 +175,11 @@ impl Process {
         self.stderr.last_line()
     }
 
+    /// Returns the submission's stack frames at the first panic of the process, innermost first.
+    pub(super) fn panic_frames(&self) -> Vec<String> {
+        self.stderr.panic_frames()
+    }
+
     /// Describes the state of the process for a failure message. If the process has exited, the
     /// description includes the exit status and either a panic message or the last printed line.
     pub(super) fn describe(&mut self) -> String {

@@ -9,7 +9,7 @@ use labkit::bookkeeping::Lock;
 use labrt::load::Stopwatch;
 use labrt::thread;
 use labrt::time::Duration;
-use protocol::trace::stderr::Panic;
+use protocol::trace::stderr::{FRAME_PREFIX, Panic};
 
 use super::activity::Activity;
 
@@ -34,6 +34,9 @@ struct CapturedLines {
     /// The first panic that the process printed. Later panics are ignored, because they are usually
     /// consequences of the first panic.
     panic: Option<Panic>,
+    /// The submission's stack frames at the first panic.
+    frames: Vec<String>,
+    panic_count: usize,
     is_closed: bool,
 }
 
@@ -64,6 +67,11 @@ impl StderrCapture {
         self.0.lock().panic.clone()
     }
 
+    /// Returns the submission's stack frames at the first panic, innermost first.
+    pub(super) fn panic_frames(&self) -> Vec<String> {
+        self.0.lock().frames.clone()
+    }
+
     /// Returns the last non-blank line that the process printed.
     pub(super) fn last_line(&self) -> Option<String> {
         self.0.lock().recent.iter().rev().find(|line| !line.trim().is_empty()).cloned()
@@ -72,12 +80,15 @@ impl StderrCapture {
 
 impl CapturedLines {
     fn add(&mut self, line: String) {
-        // Parse the previous line together with the new line, because a panic prints its location
-        // on one line and its message on the next line.
-        if self.panic.is_none()
-            && let Some(previous_line) = self.recent.back()
-        {
-            self.panic = Panic::read(&[previous_line, &line]);
+        if let Some(frame) = line.strip_prefix(FRAME_PREFIX) {
+            if self.panic_count == 1 && self.frames.len() < MAX_LINES {
+                self.frames.push(frame.to_owned());
+            }
+            return;
+        }
+        if let Some(panic) = Panic::read(&[&line]) {
+            self.panic_count += 1;
+            self.panic.get_or_insert(panic);
         }
         self.recent.push_back(line);
         if self.recent.len() > MAX_LINES {

@@ -92,6 +92,9 @@ impl TestJob<'_> {
             let has_succeeded = process.poll_exit().is_some_and(|exit| exit.status.success());
             (shows_all || !has_succeeded).then(|| process.describe())
         };
+        let mut stacks = self.processes().map(|process| process.panic_frames());
+        details.splice(..0, stacks.find(|frames| !frames.is_empty()).unwrap_or_default());
+        drop(stacks);
         details.extend(differences);
         details.extend(self.processes().filter_map(describe).filter(|text| text != symptom));
         details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
