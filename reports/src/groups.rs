@@ -57,6 +57,10 @@ impl Key {
         if failure.property.is_some() || failure.kind == FailureKind::Liveness {
             return key;
         }
+        // An endless loop is interrupted on a different line in each run.
+        if failure.kind == FailureKind::EndlessLoop {
+            return Self { check: Some(failure.key), ..key };
+        }
         let location = failure.location.as_deref().map(cut);
         if failure.kind == FailureKind::Panic && location.is_some() {
             return Self { location, ..key };
