@@ -142,7 +142,7 @@ fn format_stack(frames: &[Frame]) -> Vec<String> {
     let mut lines = Vec::new();
     for Frame { location, function } in frames {
         let line = match function {
-            Some(function) => format!("in {function}, {location}"),
+            Some(function) => format!("{function} at {location}"),
             None if lines.is_empty() => continue,
             None => format!("at {location}"),
         };
