@@ -21,7 +21,8 @@ use std::path::Path;
 
 use protocol::hint::Part;
 pub use protocol::shape;
-use protocol::{Failure, FailureKey, FailureKind, cut};
+use protocol::{Failure, FailureKey, FailureKind, Warning, WarningKind, cut};
+use raft_trace::Property;
 
 use crate::model::{FailureGroup, Seed};
 use crate::outcome::{RunEffect, RunOutcome};
@@ -289,9 +290,7 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
     let hash = outcome.record.as_ref().map(|record| record.trace_hash.clone());
     let focus = outcome.record.as_ref().and_then(|record| record.log_focus.as_ref());
     let warnings = outcome.record.iter().flat_map(|record| &record.warnings);
-    // A warning without a kind is general advice, such as one about too many heartbeats.
-    let warnings =
-        warnings.filter(|warning| warning.kind.is_some() && !warning.is_about_scenario());
+    let warnings = warnings.filter(|warning| may_name_cause(warning, failure));
     FailureGroup {
         warnings: warnings.take(MAX_RUN_WARNINGS).map(|warning| cut(&warning.message)).collect(),
         output: output_tail(&outcome.output),
@@ -299,6 +298,17 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
         log: outcome.log.as_deref().map(Path::to_string_lossy).map(Into::into),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
         ..FailureGroup::from_failure(failure.clone(), outcome.replay.clone())
+    }
+}
+
+/// Returns whether `warning` may name the cause of `failure`, which ended the same run. A warning
+/// without a kind is general advice, such as one about too many heartbeats.
+fn may_name_cause(warning: &Warning, failure: &Failure) -> bool {
+    match warning.kind {
+        // The details of a violation of Raft already list the related departures.
+        Some(WarningKind::Departure(_)) => failure.violated().and_then(Property::named).is_none(),
+        Some(WarningKind::Location(_)) => true,
+        _ => false,
     }
 }
 

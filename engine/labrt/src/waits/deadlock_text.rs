@@ -39,7 +39,7 @@ pub(crate) fn cycle(threads: &[&Thread]) -> RuntimeFailure {
     let mut failure = deadlock_at(shown[0], message).with_details(details.collect());
     // Blame the order of the locks only if every thread holds a lock and waits for a lock.
     if shown.len() > 1 && threads.iter().all(|thread| awaits_lock(thread)) {
-        let advice = "All threads must take the locks in the same order";
+        let advice = "the order of the locks, which must be the same in all threads";
         failure.hint = Some(Box::new(Part::Locking.advise(advice)));
     }
     failure

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use protocol::{Warning, WarningKind};
+
 use crate::traffic::{Position, Reply, Request};
 use crate::{Checkers, ServerId, Term};
 
@@ -68,6 +70,7 @@ impl Checkers {
              {term}{field}) at least {WARNING_REFUSALS} times. The sender retries without making \
              progress"
         );
-        self.departures.warnings.push(message.into());
+        let kind = WarningKind::Departure("refused requests".to_owned());
+        self.departures.warnings.push(Warning::new(kind, message));
     }
 }
