@@ -76,9 +76,12 @@ impl Sim {
     /// if the wait timed out.
     pub(crate) fn futex_wait(&self, address: usize, value: u32, deadline: Option<u64>) -> bool {
         let waiter = self.next_waiter();
-        let frames = Box::new(Frames::capture());
+        let frames = Frames::capture();
         let location = {
             let mut core = self.core.borrow_mut();
+            // Allocate only while `core` is borrowed. An allocator that reads the clock could
+            // otherwise switch threads before this wait is registered.
+            let frames = Box::new(frames);
             core.futexes.waits.push(FutexWait { address, value, waiter, frames, last_wake: 0 });
             core.tasks.get(core.current_slot).location
         };
