@@ -307,7 +307,8 @@ fn may_name_cause(warning: &Warning, failure: &Failure) -> bool {
     match warning.kind {
         // The details of a violation of Raft already list the related departures.
         Some(WarningKind::Departure(_)) => failure.violated().and_then(Property::named).is_none(),
-        Some(WarningKind::Location(_)) => true,
+        // A deadlock shows the blocked lines itself.
+        Some(WarningKind::Location(_)) => failure.kind != FailureKind::Deadlock,
         _ => false,
     }
 }
