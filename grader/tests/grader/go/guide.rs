@@ -21,7 +21,7 @@ const DEBUG_PRINT: &str = r#"fmt.Println("my log:", rf.lastIndex(), "theirs:", a
 const STABLE_FAILURE_OUTPUT: &[&str] = &[
     "4b/fail-agree: fail",
     "safety violated (",
-    "at the RequestVote handler",
+    "the RequestVote handler",
     "later in the same run, check failed: apply error: server ",
 ];
 
