@@ -360,7 +360,7 @@ mod tests {
 
     /// Returns the failures of several runs. `words` returns the message for the index of a run.
     fn failures(words: impl Fn(usize) -> String) -> Vec<Failure> {
-        use FailureKind::{Liveness, Panic, Safety};
+        use FailureKind::{EndlessLoop, Liveness, Panic, Safety};
         let no_leader = |run| Failure::check(words(run));
         let panic = |run, location: &str| Failure {
             location: Some(location.to_owned()),
@@ -370,6 +370,10 @@ mod tests {
         let violation = |run, property: &str| Failure {
             property: Some(property.into()),
             ..Failure::new(Safety, words(run))
+        };
+        let endless_loop = |run, location: &str| Failure {
+            location: Some(location.to_owned()),
+            ..Failure::new(EndlessLoop, words(run))
         };
         vec![
             no_leader(0),
@@ -386,6 +390,8 @@ mod tests {
             violation(11, "log matching"),
             Failure::new(Liveness, words(12)),
             Failure::new(Liveness, words(13)),
+            endless_loop(14, "src/log.rs:7:9"),
+            endless_loop(15, "src/log.rs:8:9"),
         ]
     }
 
@@ -397,7 +403,7 @@ mod tests {
             let keys: Vec<Key> = failures(words).iter().map(Key::of).collect();
             let first_run_of_group = |key| keys.iter().position(|other| other == key).unwrap();
             let groups: Vec<usize> = keys.iter().map(first_run_of_group).collect();
-            assert_eq!(groups, [0, 0, 2, 3, 3, 5, 6, 6, 8, 9, 9, 11, 12, 12]);
+            assert_eq!(groups, [0, 0, 2, 3, 3, 5, 6, 6, 8, 9, 9, 11, 12, 12, 14, 14]);
         }
     }
 

@@ -7,6 +7,7 @@
 //! Seconds are rounded to microseconds and rates to six significant digits, so that a report
 //! contains no floating-point noise and no `NaN`. Fields are serialized in declaration order.
 
+mod failure;
 mod suite;
 mod test;
 
@@ -18,10 +19,10 @@ use protocol::{Clock, Policy};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+pub use self::failure::{ComparedRun, FailureGroup};
 pub use self::suite::{Evidence, IterationReport, IterationTime, SuiteReport};
 pub use self::test::{
-    ComparedRun, FailureGroup, MeasurementReport, PropertyReport, Reason, SampledRun, Spread,
-    TestReport, Warning,
+    MeasurementReport, PropertyReport, Reason, SampledRun, Spread, TestReport, Warning,
 };
 use crate::remarks::Note;
 use crate::sandbox::Sandbox;

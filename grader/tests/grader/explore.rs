@@ -36,8 +36,9 @@ fake: exploring for 9 runs, 1 at a time, with 1, 2, 3, 5, 7 servers, mixed sched
 
 1. safety violated: election safety (run 1)
    servers 1 and 2 lead term 3
-   look at how a candidate counts the replies to RequestVote, at how a server changes its term and role, and at how a
-           candidate sends RequestVote
+   look at how a candidate counts the replies to RequestVote
+   or at   how a server changes its term and role
+   or at   how a candidate sends RequestVote
 
    Details of the failure:
      1 leads
@@ -160,8 +161,9 @@ sandbox off: the submission ran with all permissions of the user who started the
 
 explore/any-scenario: fail
   safety violated (election safety): servers 1 and 2 lead term 3
-  look at how a candidate counts the replies to RequestVote, at how a server changes its term and role, and at how a
-          candidate sends RequestVote
+  look at how a candidate counts the replies to RequestVote
+  or at   how a server changes its term and role
+  or at   how a candidate sends RequestVote
   │ 1 leads
   │ 2 leads
   │ Shrunk the failing scenario from [..] events to 0, from [..] servers to 3, and from [..] s to 0 s, in [..] attempts:

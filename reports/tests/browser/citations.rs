@@ -123,7 +123,7 @@ fn cited_crash_is_selected_by_its_link_and_is_visible_at_every_zoom(tools: &Brow
 
 fn link_in_a_message_scrolls_smoothly_to_the_cited_event(tools: &BrowserTools) {
     let mut report = flaky_report();
-    let check = &mut report.suites[0].tests[2].failures[0];
+    let check = &mut report.suites[0].tests[2].failures[1];
     "server 1 lost its log when server 1 restarted".clone_into(&mut check.message);
     let folder = tempfile::tempdir().expect("a folder");
     let report = with_timeline(report, &trace_with_a_short_crash(), folder.path());

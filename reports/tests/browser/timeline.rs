@@ -50,7 +50,8 @@ fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
     );
     page.wait_for_timeline(".timeline");
     page.click("[data-do='whole']");
-    let (all, whole_us) = (page.call_timeline("visible()"), page.window_us());
+    let all = page.call_timeline("visible()");
+    let whole_us = page.window_us();
     page.click("[data-do='in']");
     assert!(page.window_us() < whole_us);
     let before = page.call_timeline("window().from_us").as_f64();

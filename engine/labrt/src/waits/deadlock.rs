@@ -34,7 +34,8 @@ pub fn lasting_cycle(worlds: &[Vec<Thread>], now: Duration) -> Option<RuntimeFai
 pub fn deadlock(worlds: &[Vec<Thread>], now: Duration) -> Option<RuntimeFailure> {
     let graph = Graph::new(worlds, now);
     // Threads that only wait for each other's messages are idle until a request arrives.
-    let cycle = graph.find_cycle(LONG_WAIT, |cycle| !cycle.iter().all(|one| awaits_event(one)));
+    let cycle =
+        graph.find_cycle(LONG_WAIT, |cycle| !cycle.iter().all(|thread| awaits_event(thread)));
     cycle.or_else(|| graph.find_blocked_holder()).or_else(|| graph.find_unreleased_std_lock())
 }
 
@@ -108,7 +109,7 @@ impl<'a> Graph<'a> {
                 } else if let Some(first) = path.iter().position(|(index, _)| *index == next) {
                     let cycle: Vec<&Thread> =
                         path[first..].iter().map(|(index, _)| self.threads[*index]).collect();
-                    if is_deadlock(&cycle) && cycle.iter().any(|one| is_in_submission(one)) {
+                    if is_deadlock(&cycle) && cycle.iter().any(|thread| is_in_submission(thread)) {
                         return Some(deadlock_text::cycle(&cycle));
                     }
                 }
@@ -124,7 +125,9 @@ impl<'a> Graph<'a> {
         for (index, waiter) in self.threads.iter().enumerate() {
             if kind(waiter) == Some(WaitKind::Lock) && self.has_waited(index, ENDLESS_WAIT) {
                 let holders = self.blockers[index].iter();
-                for holder in holders.filter(|one| !takes_turns_with(waiter, self.threads[**one])) {
+                for holder in
+                    holders.filter(|index| !takes_turns_with(waiter, self.threads[**index]))
+                {
                     waiters_by_holder.entry(*holder).or_default().push(waiter);
                 }
             }
@@ -166,9 +169,12 @@ impl<'a> Graph<'a> {
                 waiters_by_server.entry(server_of(thread)).or_default().push(thread);
             }
         }
-        let event_waiters: Vec<_> = self.threads.iter().filter(|one| awaits_event(one)).collect();
+        let event_waiters: Vec<_> =
+            self.threads.iter().filter(|thread| awaits_event(thread)).collect();
         waiters_by_server.into_values().find_map(|mut waiters| {
-            waiters.retain(|waiter| !event_waiters.iter().any(|one| takes_turns_with(waiter, one)));
+            waiters.retain(|waiter| {
+                !event_waiters.iter().any(|other| takes_turns_with(waiter, other))
+            });
             let is_stuck = !self.has_slow_thread(waiters.first()?);
             is_stuck.then(|| deadlock_text::std_lock(&longest_by_location(waiters), self.now))
         })

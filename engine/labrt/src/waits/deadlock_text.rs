@@ -15,7 +15,8 @@ use crate::verdict::{RuntimeFailure, VerdictKind};
 /// The description starts with the same thread wherever the cycle was entered, so that the runs
 /// with one mistake have one location. That thread preferably waits while it holds a lock.
 pub(crate) fn cycle(threads: &[&Thread]) -> RuntimeFailure {
-    let holds_awaited_lock = |thread| threads.iter().any(|one| awaited_hold(one, thread).is_some());
+    let holds_awaited_lock =
+        |thread| threads.iter().any(|waiter| awaited_hold(waiter, thread).is_some());
     // Leave out the toolkit's threads that only pass on a call.
     let mut shown = threads.to_vec();
     if threads.iter().any(|thread| own_location(thread).is_some()) {
@@ -52,7 +53,8 @@ pub(super) fn blocked_holder(
     waiters: &[&Thread],
     now: Duration,
 ) -> RuntimeFailure {
-    let (holder, last) = (chain[0], chain[chain.len() - 1]);
+    let holder = chain[0];
+    let last = chain[chain.len() - 1];
     let names = Names::new(&[chain, waiters].concat());
     let mut details: Vec<String> =
         chain.array_windows().map(|[thread, next]| names.wait_line(thread, next)).collect();
@@ -89,7 +91,8 @@ struct Names<'a> {
 
 impl<'a> Names<'a> {
     fn new(threads: &[&'a Thread]) -> Self {
-        let is_common = |server: &&str| threads.iter().all(|one| server_of(one) == Some(*server));
+        let is_common =
+            |server: &&str| threads.iter().all(|thread| server_of(thread) == Some(*server));
         Self { common_server: server_of(threads[0]).filter(is_common) }
     }
 
@@ -115,7 +118,8 @@ impl<'a> Names<'a> {
     /// Describes a wait for a thread that the runtime does not know.
     fn duration_line(&self, thread: &Thread, now: Duration) -> String {
         let time = format_duration(wait_time(thread, now));
-        let (name, location) = (self.name(thread), at_location(thread));
+        let name = self.name(thread);
+        let location = at_location(thread);
         format!("{name} has waited {time}{location} for {}", wait_reason(thread))
     }
 }

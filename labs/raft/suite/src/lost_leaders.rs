@@ -67,8 +67,8 @@ pub fn lost_leaders(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         late_elections += u32::from(successor.is_none());
-        let (late, max_late) = (late_elections.into(), MAX_LATE_ELECTIONS.into());
-        cluster.ctx().record_measurement("late elections", late, max_late);
+        let limit = MAX_LATE_ELECTIONS.into();
+        cluster.ctx().record_measurement("late elections", late_elections.into(), limit);
         if let Some(cause) = cause.filter(|_| late_elections > MAX_LATE_ELECTIONS) {
             return Err(late_elections_failure(cluster, round, late_elections, cause));
         }
