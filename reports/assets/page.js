@@ -28,8 +28,11 @@
     ...all("summary > strong, .message, .inside > .where dd", failure).map((it) => it.textContent),
   ];
   listItems(tests, {
-    words: (test) =>
-      [test.id, test.dataset.courseName, ...all(".failure", test).flatMap(failureWords)].join(" "),
+    words: (test) => {
+      const { courseName, verdict } = test.dataset;
+      const failures = all(".failure", test).flatMap(failureWords);
+      return [test.id, courseName, verdict, ...failures].join(" ");
+    },
     isBad: (test) => test.dataset.verdict !== "pass",
     onShown: () => {
       const isWhole = tests.every((test) => !test.hidden);

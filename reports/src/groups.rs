@@ -83,11 +83,12 @@ impl Key {
     ///
     /// A failed check is keyed without its location, because each test in Go checks on a different
     /// line. A crash with a known location is keyed by that location, because one line can crash in
-    /// many ways. Symptoms with a hint are grouped by that hint.
+    /// many ways. Symptoms with a hint are grouped by its first sentence.
     pub fn across_tests(failure: &Failure) -> Self {
         let hint = failure.hint.as_ref().or(failure.detail_hint.as_ref());
-        if let Some(hint) = hint.filter(|_| failure.kind.is_symptom()) {
-            let check = Some(FailureKey::from_text(&hint.to_string()));
+        let likeliest_part = hint.and_then(|hint| hint.sentences().next());
+        if let Some(sentence) = likeliest_part.filter(|_| failure.kind.is_symptom()) {
+            let check = Some(FailureKey::from_text(&sentence));
             return Self { kind: FailureKind::Liveness, check, ..Self::of_kind(failure) };
         }
         let key = Self::of(failure);

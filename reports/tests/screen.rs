@@ -168,6 +168,16 @@ fn screen_omits_the_hint_of_a_failure_that_a_more_frequent_panic_explains() {
 }
 
 #[test]
+fn replay_command_selects_the_failure_that_is_more_frequent_than_a_panic() {
+    for (violations, command) in
+        [(2, "grader replay --failure 1"), (3, "grader replay --failure 2")]
+    {
+        let screen = last_rows(&render_screen(&report_with_a_panic(violations), false));
+        assert!(screen.contains(command) && screen.contains("src/replication.rs:120"), "{screen}");
+    }
+}
+
+#[test]
 fn warning_of_a_failed_run_is_printed_once_as_part_of_its_failure() {
     let mut run = failed_run(0, 0, Failure::check("no agreement"));
     let kind = WarningKind::Departure("one vote a term".to_owned());

@@ -105,10 +105,10 @@ pub fn told(worlds: &[Vec<Thread>], now: Duration) -> Vec<String> {
 
 /// Returns the lines of [`told`], each with the source location that the line is about.
 pub(crate) fn describe_waits(worlds: &[Vec<Thread>], now: Duration) -> Vec<Warning> {
-    group_waits(worlds, now, |_, role| matches!(role, LockRole::Other))
+    group_waits(worlds, now, |_, role| !matches!(role, LockRole::Waiter))
 }
 
-/// Describes the holders of contended locks, and the other threads that `is_listed` accepts.
+/// Describes the threads that `is_listed` accepts.
 fn group_waits(
     worlds: &[Vec<Thread>],
     now: Duration,
@@ -118,14 +118,14 @@ fn group_waits(
     for world in worlds {
         for thread in world {
             match lock_role(thread, world) {
+                role if !is_listed(thread, &role) => {}
                 LockRole::Holder(held, waiter_count) => {
                     causes.push(WaitCause {
                         threads: vec![thread],
                         contended_lock: Some((held, waiter_count)),
                     });
                 }
-                role if is_listed(thread, &role) => add_to_causes(&mut causes, thread),
-                _ => {}
+                _ => add_to_causes(&mut causes, thread),
             }
         }
     }
@@ -154,7 +154,16 @@ fn group_waits(
 pub fn explained(message: String, worlds: &[Vec<Thread>], now: Duration) -> (String, Vec<String>) {
     let with_culprit = describe_culprit(&message, worlds, now)
         .map(|culprit| format!("{message}{LIKELY_CAUSE}{culprit}"));
-    let suspects = group_waits(worlds, now, |thread, _| is_suspect(thread, now));
+    let is_starved = |thread: &Thread| {
+        thread.wait.as_ref().is_some_and(|wait| wait.lock.is_some())
+            && wait_time(thread, now) >= LONG_WAIT
+    };
+    // A running thread usually releases its lock in a moment.
+    let has_starved_thread = worlds.iter().flatten().any(is_starved);
+    let suspects = group_waits(worlds, now, |thread, role| match role {
+        LockRole::Holder(..) => thread.wait.is_some() || has_starved_thread,
+        _ => is_suspect(thread, now),
+    });
     (with_culprit.unwrap_or(message), suspects.into_iter().map(|line| line.message).collect())
 }
 

@@ -17,7 +17,7 @@ pub(super) struct CostRow {
     median: String,
     max: String,
     limit: Option<String>,
-    /// `near the limit` or `over the limit`, if that is true of the maximum.
+    /// Says whether the maximum is near, at or over the limit.
     alert: Option<&'static str>,
 }
 
@@ -64,6 +64,8 @@ impl CostRow {
     fn with_limit(self, max: f64, limit: Option<f64>, format: impl Fn(f64) -> String) -> Self {
         let alert = match limit {
             Some(limit) if max > limit => Some("over the limit"),
+            // A run ends when it reaches its time limit.
+            Some(limit) if max >= limit => Some("at the limit"),
             Some(limit) if max > NEAR_LIMIT_SHARE * limit => Some("near the limit"),
             _ => None,
         };

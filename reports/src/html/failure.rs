@@ -9,12 +9,15 @@ use super::timelines::{NoTimeline, Timelines};
 use crate::groups::OUTPUT_LINES;
 use crate::model::{ComparedRun, FailureGroup, TestReport};
 use crate::plain_text::sanitize_line;
-use crate::terminal::text::plain;
+use crate::terminal::text::{plain, truncate_to_width};
 use crate::units::{count, plural};
 
 /// Maximum number of lines of a failure's details that are shown. The limit is needed because a
 /// report that another program wrote may contain any number of lines.
 pub(super) const MAX_DETAIL_LINES: usize = 400;
+
+/// Maximum number of columns of a message in the list of failed tests.
+const MAX_BRIEF_WIDTH: usize = 60;
 
 #[derive(Debug, Serialize)]
 pub(super) struct FailureView<'a> {
@@ -84,12 +87,16 @@ impl<'a> FailureView<'a> {
             other_run: ComparedRunView::new(group.other_run.as_ref(), timelines),
         }
     }
+}
 
-    /// Returns the kind of failure and its location, for example `panic at src/log.rs:7:9`.
-    pub(super) fn cause(&self) -> String {
-        let location = self.location.as_ref().map_or_default(|place| format!(" at `{place}`"));
-        format!("{}{location}", self.title)
+/// Describes `failure` in a few words, for example as `panic at src/log.rs:7:9`. The words "check
+/// failed" would say nothing, so such a failure is described by the start of its message.
+pub(super) fn describe_briefly(failure: &FailureGroup) -> String {
+    if failure.kind == FailureKind::Check && failure.property.is_none() {
+        return truncate_to_width(&sanitize_line(&failure.message), MAX_BRIEF_WIDTH);
     }
+    let location = failure.location.as_ref().map_or_default(|place| format!(" at `{place}`"));
+    sanitize_line(&format!("{}{location}", failure.title()))
 }
 
 #[derive(Debug, Serialize)]

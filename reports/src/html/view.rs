@@ -8,7 +8,9 @@ use serde::Serialize;
 use protocol::Clock;
 
 use super::costs::{CostRow, NEAR_LIMIT_SHARE, cost_rows, median_costs};
-use super::failure::{ComparedRunView, FailureView, MAX_DETAIL_LINES, sanitize_lines};
+use super::failure::{
+    ComparedRunView, FailureView, MAX_DETAIL_LINES, describe_briefly, sanitize_lines,
+};
 use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
 use super::session;
@@ -298,7 +300,7 @@ fn test_view<'a>(
         score: test.describe_score(),
         verdict: Badge { word: test.words(), ..verdict_badge(test.verdict) },
         status: if test.is_not_run() { NOT_RUN } else { test.verdict.words() },
-        cause: failures.first().map(FailureView::cause),
+        cause: groups.first().map(describe_briefly),
         cause_key: groups.first().map(|group| Key::of(&group.as_failure())),
         outcome: outcome_text(test, suite.evidence),
         rate: test.measured_rate().map(RateView::from),

@@ -32,8 +32,9 @@ impl FailureLimits {
 /// Upper limits on the list of failures.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Brevity {
-    pub(super) first: FailureLimits,
-    pub(super) later: FailureLimits,
+    /// The limits of the failure that gets the most room.
+    pub(super) main: FailureLimits,
+    pub(super) others: FailureLimits,
     /// Number of failures that get several lines.
     pub(super) described: usize,
     /// Number of further failures that get one line below the described failures. The lines of all
@@ -44,15 +45,15 @@ pub(super) struct Brevity {
 impl Brevity {
     /// The limits for a file or a CI log.
     pub(super) const FULL: Self = Self {
-        first: FailureLimits::FULL,
-        later: FailureLimits::FULL,
+        main: FailureLimits::FULL,
+        others: FailureLimits::FULL,
         described: usize::MAX,
         listed: 0,
     };
 
     /// Returns the limits to try for a window of `rows` rows, from the longest to the shortest.
     pub(super) fn candidates(rows: usize) -> impl Iterator<Item = Self> {
-        let first = FailureLimits {
+        let main = FailureLimits {
             message_lines: rows,
             warnings: 3,
             hints: 3,
@@ -60,8 +61,8 @@ impl Brevity {
             output_lines: 5,
             ..FailureLimits::FULL
         };
-        let later = FailureLimits { step_lines: 0, detail_lines: 4, output_lines: 0, ..first };
-        let longest = Self { first, later, described: 5, listed: rows };
+        let others = FailureLimits { step_lines: 0, detail_lines: 4, output_lines: 0, ..main };
+        let longest = Self { main, others, described: 5, listed: rows };
         std::iter::successors(Some(longest), |brevity| brevity.shorten())
     }
 
@@ -69,29 +70,30 @@ impl Brevity {
     /// one. Returns `None` if no limit can be lowered.
     fn shorten(mut self) -> Option<Self> {
         type Limit = fn(&mut Brevity) -> &mut usize;
-        const FLOORS: [(Limit, usize); 22] = [
-            (|brevity| &mut brevity.later.hints, 1),
-            (|brevity| &mut brevity.later.warnings, 0),
-            (|brevity| &mut brevity.later.detail_lines, 0),
-            (|brevity| &mut brevity.later.message_lines, 3),
+        const FLOORS: [(Limit, usize); 23] = [
+            (|brevity| &mut brevity.others.hints, 1),
+            (|brevity| &mut brevity.others.warnings, 0),
+            (|brevity| &mut brevity.others.detail_lines, 0),
+            (|brevity| &mut brevity.others.message_lines, 3),
             (|brevity| &mut brevity.described, 2),
-            (|brevity| &mut brevity.later.hints, 0),
+            (|brevity| &mut brevity.others.hints, 0),
             (|brevity| &mut brevity.described, 1),
-            (|brevity| &mut brevity.first.message_lines, 9),
-            (|brevity| &mut brevity.first.output_lines, 2),
-            (|brevity| &mut brevity.first.detail_lines, 5),
-            (|brevity| &mut brevity.first.warnings, 1),
-            (|brevity| &mut brevity.first.step_lines, 0),
-            (|brevity| &mut brevity.first.output_lines, 0),
-            (|brevity| &mut brevity.first.detail_lines, 3),
-            (|brevity| &mut brevity.first.message_lines, 5),
+            (|brevity| &mut brevity.main.message_lines, 9),
+            (|brevity| &mut brevity.main.output_lines, 2),
+            (|brevity| &mut brevity.main.detail_lines, 5),
+            (|brevity| &mut brevity.main.warnings, 1),
+            (|brevity| &mut brevity.main.step_lines, 0),
+            (|brevity| &mut brevity.main.output_lines, 0),
+            (|brevity| &mut brevity.main.detail_lines, 3),
             (|brevity| &mut brevity.listed, 3),
-            (|brevity| &mut brevity.first.hints, 1),
+            (|brevity| &mut brevity.main.hints, 1),
             (|brevity| &mut brevity.listed, 0),
-            (|brevity| &mut brevity.first.hints, 0),
-            (|brevity| &mut brevity.first.warnings, 0),
-            (|brevity| &mut brevity.first.detail_lines, 0),
-            (|brevity| &mut brevity.first.message_lines, 1),
+            (|brevity| &mut brevity.others.message_lines, 1),
+            (|brevity| &mut brevity.main.message_lines, 5),
+            (|brevity| &mut brevity.main.hints, 0),
+            (|brevity| &mut brevity.main.warnings, 0),
+            (|brevity| &mut brevity.main.detail_lines, 0),
+            (|brevity| &mut brevity.main.message_lines, 1),
         ];
         let (limit, _) = FLOORS.iter().find(|(limit, floor)| *limit(&mut self) > *floor)?;
         *limit(&mut self) -= 1;

@@ -17,17 +17,23 @@ pub(super) struct CauseList<'a> {
     report: &'a Report,
     layout: &'a Layout<'a>,
     pub(super) causes: Vec<Cause<'a>>,
+    /// Index of the cause that gets the most room, and the replay command. A crash that is rarer
+    /// than the next cause is often only a late effect of that cause.
+    main_index: usize,
 }
 
 impl<'a> CauseList<'a> {
     pub(super) fn new(report: &'a Report, layout: &'a Layout<'a>) -> Self {
-        Self { report, layout, causes: report.causes() }
+        let causes = report.causes();
+        let is_first_rare = matches!(&causes[..], [first, second, ..]
+            if first.is_crash() && !first.explains(second) && second.replayable().is_some());
+        Self { report, layout, causes, main_index: usize::from(is_first_rare) }
     }
 
     /// Returns the number of causes that are described, and the number that are described or listed
     /// by [`print`](Self::print).
     fn split_points(&self, brevity: Brevity) -> (usize, usize) {
-        let described = brevity.described.min(self.causes.len());
+        let described = brevity.described.max(self.main_index + 1).min(self.causes.len());
         (described, (described + brevity.listed).min(self.causes.len()))
     }
 
@@ -52,7 +58,7 @@ impl<'a> CauseList<'a> {
     }
 
     fn limits_for(&self, index: usize, brevity: Brevity) -> FailureLimits {
-        let mut limits = if index == 0 { brevity.first } else { brevity.later };
+        let mut limits = if index == self.main_index { brevity.main } else { brevity.others };
         if self.layout.rows.is_none() {
             return limits;
         }
@@ -92,7 +98,7 @@ impl<'a> CauseList<'a> {
         print_headline(page, indent, failure, limits.message_lines);
         findings::print_context(page, indent, failure, limits);
         print_other_tests(page, indent, &cause.other_test_ids, self.layout.rows.is_none());
-        if index > 0 && self.layout.rows.is_some() {
+        if index != self.main_index && self.layout.rows.is_some() {
             return;
         }
         let has_trace = views::has_trace(self.report, cause.suite, cause.test);

@@ -108,7 +108,7 @@ impl<'a> Summary<'a> {
     /// Prints the failures and the closing lines.
     fn print_findings(&self, page: &mut Page, brevity: Brevity) {
         let Self { report, layout, .. } = *self;
-        findings::print_unbuilt_labs(page, report, brevity.first.detail_lines);
+        findings::print_unbuilt_labs(page, report, brevity.main.detail_lines);
         self.causes.print(page, brevity);
         if report.verdict() != TestVerdict::Pass {
             page.blank_line();

@@ -206,9 +206,9 @@ impl Session<'_> {
             return Outcome::Ignored("slow");
         }
         match &trial.test {
-            Ok(listed) => {
-                self.run_test(*listed).unwrap_or_else(|error| Outcome::Failed(error.to_string()))
-            }
+            Ok(listed) => self
+                .run_test(*listed)
+                .unwrap_or_else(|error| Outcome::Failed(error.to_string(), None)),
             Err(missing) => Outcome::NotImplemented(format!(
                 "the package does not implement {missing}. Register your code in `submission()`"
             )),
@@ -312,7 +312,8 @@ impl Session<'_> {
             let shows_log = is_verbose && !(run.is_extra && result.passed());
             report::print_log_and_comparison(&result, &name, settings, shows_log);
             let to_failed = |reason: &str| {
-                Outcome::Failed(report::failure_report(reason, &result, &name, run, settings))
+                let text = report::failure_report(reason, &result, &name, run, settings);
+                Outcome::Failed(text, result.failure().cloned())
             };
             match &result.ending {
                 Ending::Passed => {
@@ -350,7 +351,7 @@ impl Session<'_> {
         if let Some(limit) = &suite.together
             && let Err(report) = self.shared_time.add(limit, id, seconds)
         {
-            return Ok(Outcome::Failed(report));
+            return Ok(Outcome::Failed(report, None));
         }
         if let Some(figures) = last_figures.filter(|_| is_verbose) {
             eprintln!("{id}: passed{suffix}: {figures}");

@@ -9,15 +9,18 @@ use std::time::Instant;
 
 use clap::builder::styling::{AnsiColor, Style};
 use libtest_mimic::{Arguments, ColorSetting, FormatSetting};
+use protocol::Failure;
 use serde_json::json;
+
+use super::report::summarize_failures;
 
 /// The result of a test.
 pub(super) enum Outcome {
     Passed,
     /// The test was not judged, for this reason.
     Ignored(&'static str),
-    /// The test failed, with this report.
-    Failed(String),
+    /// The test failed, with this report. The failure is missing if no single run has failed.
+    Failed(String, Option<Failure>),
     /// The test failed because it needs unimplemented code, which the string describes in one line.
     NotImplemented(String),
 }
@@ -27,6 +30,7 @@ pub(super) struct Printer<'a> {
     out: Box<dyn Write>,
     format: FormatSetting,
     has_colors: bool,
+    is_terminal: bool,
     /// The names of the selected tests.
     names: Vec<&'a str>,
     /// The outcomes of the finished tests, each with the test's index in `names`.
@@ -41,11 +45,10 @@ impl<'a> Printer<'a> {
             Some(path) => Box::new(File::create(path)?),
             None => Box::new(io::stdout()),
         };
+        let is_terminal = arguments.logfile.is_none() && io::stdout().is_terminal();
         let has_colors = match arguments.color.unwrap_or_default() {
             ColorSetting::Auto => {
-                arguments.logfile.is_none()
-                    && io::stdout().is_terminal()
-                    && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+                is_terminal && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
             }
             setting => setting == ColorSetting::Always,
         };
@@ -57,7 +60,15 @@ impl<'a> Printer<'a> {
         } else {
             writeln!(out, "\nrunning {}", count_tests(count))?;
         }
-        Ok(Self { out, format, has_colors, names, outcomes: Vec::new(), start: Instant::now() })
+        Ok(Self {
+            out,
+            format,
+            has_colors,
+            is_terminal,
+            names,
+            outcomes: Vec::new(),
+            start: Instant::now(),
+        })
     }
 
     /// Prints the outcome of the test at `index`.
@@ -66,7 +77,7 @@ impl<'a> Printer<'a> {
         let (word, letter, color, text) = match &outcome {
             Outcome::Passed => ("ok", ".", AnsiColor::Green, ""),
             Outcome::Ignored(reason) => ("ignored", "i", AnsiColor::Yellow, *reason),
-            Outcome::Failed(text) | Outcome::NotImplemented(text) => {
+            Outcome::Failed(text, _) | Outcome::NotImplemented(text) => {
                 ("FAILED", "F", AnsiColor::Red, text.as_str())
             }
         };
@@ -111,6 +122,14 @@ impl<'a> Printer<'a> {
             return Ok(failed == 0);
         }
         self.print_failures()?;
+        if self.is_terminal {
+            // The reports of the failures have probably scrolled away.
+            let failures = self.outcomes.iter().filter_map(|(_, outcome)| match outcome {
+                Outcome::Failed(_, failure) => failure.as_ref(),
+                _ => None,
+            });
+            write!(self.out, "{}", summarize_failures(failures.collect()))?;
+        }
         self.print_placeholders()?;
         let word = self.colored(word, color);
         writeln!(
@@ -124,7 +143,7 @@ impl<'a> Printer<'a> {
     fn print_failures(&mut self) -> io::Result<()> {
         let mut failed_names = Vec::new();
         for (index, outcome) in &self.outcomes {
-            let Outcome::Failed(report) = outcome else { continue };
+            let Outcome::Failed(report, _) = outcome else { continue };
             if failed_names.is_empty() {
                 writeln!(self.out, "\nfailures:")?;
             }

@@ -1,10 +1,11 @@
 //! Formats what `cargo test` prints about a run, such as a failure and its replay commands.
 
+use std::collections::BTreeSet;
 use std::fmt::{Display, Write};
 use std::io::{self, Write as _};
 
 use protocol::mark::Mark;
-use protocol::{Clock, Policy};
+use protocol::{Clock, Failure, FailureKind, Policy};
 use runner::RunResult;
 
 use super::run_list::RunId;
@@ -13,6 +14,9 @@ use crate::settings::{self, Settings};
 /// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
 /// verbosity, the whole log is shown.
 const QUIET_LOG_LINES: usize = 20;
+
+/// Maximum number of distinct failures that are repeated at the end of the output.
+const MAX_SUMMARIZED_FAILURES: usize = 2;
 
 /// Prints the log of a run of the test `name` if `is_verbose` is set. For a replay, also prints how
 /// the run compares with the original run.
@@ -112,6 +116,23 @@ pub(super) fn failure_report(
     format!("{text}\nlog:    {} --log", grader_replay_command(result, id, run, settings))
 }
 
+/// Repeats the message, the hint and the location of the first distinct `failures`. Panics come
+/// first, because they often cause the other failures.
+pub(super) fn summarize_failures(mut failures: Vec<&Failure>) -> String {
+    failures.sort_by_key(|failure| (failure.kind != FailureKind::Panic, failure.kind.is_symptom()));
+    let mut seen = BTreeSet::new();
+    failures.retain(|failure| {
+        let likeliest_part = failure.hint.as_ref().and_then(|hint| hint.sentences().next());
+        seen.insert((failure.kind, failure.location.clone().or(likeliest_part)))
+    });
+    let mut text = String::new();
+    for failure in failures.iter().take(MAX_SUMMARIZED_FAILURES) {
+        let location = failure.location.as_ref().map_or_default(|place| format!("\n  at {place}"));
+        let _ = writeln!(text, "\n{}{location}", failure.headline());
+    }
+    text
+}
+
 /// Returns the `grader replay` command for a failed `run` of the test `id`.
 pub(super) fn grader_replay_command(
     result: &RunResult,
@@ -138,4 +159,20 @@ pub(super) fn grader_replay_command(
 /// run does not show how rare the failure is.
 fn mark_with_rate(result: &RunResult, run: RunId, settings: Settings) -> Mark {
     result.mark().seen_in(u64::from(settings.original_run.is_none()), run.number + 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn summary_repeats_each_distinct_failure_once_and_begins_with_the_panic() {
+        let check = Failure::check("no leader. Look at the timer");
+        let location = Some("src/log.rs:7:9".to_owned());
+        let panic = Failure { location, ..Failure::new(FailureKind::Panic, "main panicked") };
+        assert_eq!(
+            summarize_failures(vec![&check, &panic, &panic, &check]),
+            "\nmain panicked\n  at src/log.rs:7:9\n\nno leader. Look at the timer\n"
+        );
+    }
 }

@@ -5,7 +5,7 @@
 //! count only client commands. In that case, the indices that `start` returns and the indices that
 //! the server applies are lower than the indices in the log.
 
-use crate::leaders::check_promise;
+use crate::leaders::{EntrySource, check_promise};
 use crate::traffic::{EntrySeen, Position};
 use crate::{Checkers, LogIndex, SafetyResult, ServerId};
 
@@ -73,6 +73,7 @@ impl Checkers {
         server: ServerId,
         prev: Position,
         entries: &[EntrySeen],
+        source: EntrySource,
     ) -> SafetyResult {
         let mut new_entries = Vec::new();
         self.entry_tree.record_entries(server, prev, entries, |position, command| {
@@ -81,7 +82,7 @@ impl Checkers {
         for (position, command) in new_entries {
             self.blanks.has_blank_entry |= self.is_blank(command);
             self.command_counts.record_entry(command);
-            if let Err(violation) = check_promise(&self.promises, position, command)
+            if let Err(violation) = check_promise(&self.promises, position, command, source)
                 && self.client_indices_match(position)
                 && !self.misreading_explains_index()
             {

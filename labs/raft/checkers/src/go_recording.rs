@@ -3,6 +3,7 @@
 
 use raft_trace::Property::LogMatching;
 
+use crate::leaders::EntrySource;
 use crate::traffic::Request;
 use crate::violation::{SafetyResult, Violation};
 use crate::{Checkers, LogIndex, ServerId, Term};
@@ -16,7 +17,7 @@ impl Checkers {
         }
         match request {
             Request::Append(append) if self.sees_entries() => {
-                self.record_entries(server, append.prev, &append.entries)?;
+                self.record_entries(server, append.prev, &append.entries, EntrySource::Request)?;
                 self.record_leader_log(append.term, append.last())
             }
             _ => Ok(()),

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use crate::leaders::EntrySource;
 use crate::{LogIndex, ServerId, Term};
 use protocol::cluster::Incarnation;
 use protocol::hint::Part;
@@ -172,7 +173,7 @@ impl Checkers {
         if !inner.log.is_empty() {
             self.coverage.count_check(LogMatching);
         }
-        self.record_entries(server, base, &inner.log)?;
+        self.record_entries(server, base, &inner.log, EntrySource::State)?;
 
         let held = before.held_log.end;
         let undisturbed = self.servers[server].held_log.possible_truncations

@@ -209,7 +209,7 @@ impl Checkers {
         if !self.coverage.sees_entries() {
             return Ok(());
         }
-        self.record_entries(server, append.prev, &append.entries)?;
+        self.record_entries(server, append.prev, &append.entries, EntrySource::Request)?;
         if !self.coverage.sees_entries() {
             return Ok(());
         }
@@ -428,21 +428,43 @@ impl Checkers {
     }
 }
 
+/// Where the checkers have seen a log entry.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum EntrySource {
+    /// The entry is in an AppendEntries request.
+    Request,
+    /// The entry is in the internal state of a server.
+    State,
+}
+
 /// Checks a `command` that a log contains at `position`. It must equal the client command that the
 /// leader of that term accepted for the same position.
 pub(crate) fn check_promise(
     promises: &BTreeMap<(LogIndex, Term), (ServerId, u64)>,
     position: Position,
     command: u64,
+    source: EntrySource,
 ) -> SafetyResult {
     let Position { index, term } = position;
     match promises.get(&(index, term)) {
         Some((server, promised)) if *promised != command => {
+            let hint = Hint::at(LeaderAppendOnly.parts());
+            let (finding, hint) = match source {
+                EntrySource::State => ("stored a different command at that index", hint),
+                EntrySource::Request => (
+                    "sent a different command for that index",
+                    hint.prefer([Part::SendingEntries]).advise(
+                        Part::SendingEntries,
+                        "the entries that the leader sends, which must follow prevLogIndex",
+                    ),
+                ),
+            };
             let message = format!(
                 "server {server}, the leader of term {term}, returned index {index} for a client's \
-                 command, but stored a different command at that index"
+                 command, but {finding}"
             );
             Err(Violation::new(LeaderAppendOnly, message)
+                .hint(hint)
                 .servers([*server])
                 .terms([term])
                 .index(index))

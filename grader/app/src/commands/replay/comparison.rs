@@ -57,7 +57,7 @@ impl Comparison<'_> {
         let (verdict, code) =
             summary::compare_with_report(recorded, result, self.line.clock, change_reason);
         if !self.is_explained || code != exit::PASSED {
-            screen.print(&format!("{verdict}\n"))?;
+            screen.print(&summary::wrap_on_terminal(verdict + "\n", screen))?;
         }
         if result.passed() {
             self.print_mark_comparison(screen)?;

@@ -29,9 +29,12 @@ pub(super) fn describe_run(result: &RunResult, detail: Detail, screen: Screen) -
             lines.push(format!("trace hash {}", record.trace_hash));
         }
     }
-    let text = lines.join("\n") + "\n";
-    // Wrap lines only on a terminal, which would otherwise break them inside a word. In a file,
-    // unwrapped lines are easier to search.
+    wrap_on_terminal(lines.join("\n") + "\n", screen)
+}
+
+/// Wraps the lines of `text` only on a terminal, which would otherwise break them inside a word. In
+/// a file, unwrapped lines are easier to search.
+pub(super) fn wrap_on_terminal(text: String, screen: Screen) -> String {
     if screen.is_terminal() { screen.wrapped(&text) } else { text }
 }
 

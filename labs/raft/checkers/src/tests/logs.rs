@@ -103,7 +103,7 @@ fn checker_reports_a_leader_that_overwrites_a_log_entry() {
     assert_violation(
         cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1], 0), true),
         LeaderAppendOnly,
-        "returned index 1 for a client's command, but stored a different command at that index",
+        "returned index 1 for a client's command, but sent a different command for that index",
     );
 }
 

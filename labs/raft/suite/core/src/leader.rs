@@ -91,10 +91,10 @@ impl Cluster {
     /// reason is unknown.
     #[doc(hidden)]
     pub fn leader_change_reason(&self) -> Explanation {
-        let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
-        reason_suffix(
-            leader.and_then(|leader| self.lab().observers.safety.explain_candidacy(leader)),
-        )
+        let safety = &self.lab().observers.safety;
+        reason_suffix(safety.latest_winner().and_then(|(leader, term)| {
+            safety.explain_candidacy(leader).or_else(|| safety.describe_leader_silence(term))
+        }))
     }
 
     /// Checks that `leader` is still the leader.
