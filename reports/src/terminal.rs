@@ -5,6 +5,7 @@
 pub mod audit;
 mod brevity;
 mod cause_list;
+mod details;
 pub mod exploration;
 mod findings;
 pub(crate) mod iterations;

@@ -178,6 +178,18 @@ fn replay_command_selects_the_failure_that_is_more_frequent_than_a_panic() {
 }
 
 #[test]
+fn shortened_history_keeps_its_message_and_only_whole_events() {
+    let event = |number| format!("  {number}.0 s  server 1 {}", "votes ".repeat(14));
+    let message = "earlier in this run, ".repeat(9);
+    let details = [message].into_iter().chain((0..9).map(event)).collect();
+    let failure = Failure { details, ..safety_violation("no gaps", 0) };
+    let report = build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, failure)], false);
+    let text = render_screen(&report, false);
+    assert!(text.contains("  │ earlier in this run"), "{text}");
+    assert!(text.contains("  │ … 14 earlier lines\n  │   7.0 s  server 1"), "{text}");
+}
+
+#[test]
 fn warning_of_a_failed_run_is_printed_once_as_part_of_its_failure() {
     let mut run = failed_run(0, 0, Failure::check("no agreement"));
     let kind = WarningKind::Departure("one vote a term".to_owned());

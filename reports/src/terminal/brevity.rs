@@ -1,7 +1,7 @@
 //! Defines the size limits of the failures in the short terminal report, and the order in which
 //! they are lowered until the failures fit the window.
 
-use super::findings::MAX_STYLE_DETAIL_LINES;
+use super::details::MAX_LOCATION_LINES;
 use crate::groups::OUTPUT_LINES;
 
 /// Upper limits on the parts of one failure. A limit of 0 omits the part.
@@ -12,6 +12,7 @@ pub(super) struct FailureLimits {
     pub(super) warnings: usize,
     /// Maximum number of sentences of the hint.
     pub(super) hints: usize,
+    /// A test step with more lines is omitted.
     pub(super) step_lines: usize,
     pub(super) detail_lines: usize,
     pub(super) output_lines: usize,
@@ -24,7 +25,7 @@ impl FailureLimits {
         warnings: usize::MAX,
         hints: usize::MAX,
         step_lines: usize::MAX,
-        detail_lines: MAX_STYLE_DETAIL_LINES,
+        detail_lines: MAX_LOCATION_LINES,
         output_lines: OUTPUT_LINES,
     };
 }
@@ -57,7 +58,7 @@ impl Brevity {
             message_lines: rows,
             warnings: 3,
             hints: 3,
-            step_lines: 2,
+            step_lines: 3,
             output_lines: 5,
             ..FailureLimits::FULL
         };

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use protocol::FailureKind;
 use protocol::hint::Hint;
 
 use super::Page;
 use super::brevity::FailureLimits;
+use super::details::print_details;
 use super::tables::verdict_style;
 use super::text::{TextStyle, plain, wrap, wrap_at_most};
 use super::unwritten::hit_unimplemented_code;
@@ -16,15 +16,6 @@ use crate::units::{count, plural};
 
 /// Maximum number of distinct failures shown for one test. The JSON report lists the others.
 const MAX_FAILURES_SHOWN: usize = 5;
-
-/// Maximum number of lines shown from a failure's details.
-const MAX_DETAIL_LINES: usize = 8;
-/// Maximum number of detail lines shown for a style failure. This limit is higher, because each
-/// detail is a source location to fix.
-pub(super) const MAX_STYLE_DETAIL_LINES: usize = 20;
-
-/// Indentation of the continuation lines when a line of a failure's details is wrapped.
-const HANGING_INDENT: &str = "    ";
 
 /// Width of the column for labels such as "step", "at", "log" and "replay", in characters.
 pub(super) const LABEL_WIDTH: usize = 8;
@@ -148,12 +139,15 @@ pub(super) fn print_context(
     if let Some(location) = &failure.location {
         page.labelled(indent, LABEL_WIDTH, ("at", TextStyle::Dim), location);
     }
+    let width = page.width.saturating_sub(indent + LABEL_WIDTH);
     for warning in failure.warnings.iter().take(limits.warnings) {
-        page.labelled_at_most(indent, "warning", warning, limits.message_lines);
+        let text = wrap_at_most(warning, width, limits.message_lines).join("\n");
+        page.labelled(indent, LABEL_WIDTH, ("warning", TextStyle::Dim), &text);
     }
     page.hint(indent, failure.explanation().hint.as_ref(), limits.hints);
-    if let Some(step) = failure.step.as_ref().filter(|_| limits.step_lines > 0) {
-        page.labelled_at_most(indent, "step", step, limits.step_lines);
+    let fits = |step: &&String| wrap(step, width).len() <= limits.step_lines;
+    if let Some(step) = failure.step.as_ref().filter(fits) {
+        page.labelled(indent, LABEL_WIDTH, ("step", TextStyle::Dim), step);
     }
     print_details(page, indent, failure, limits.detail_lines);
     print_output(page, indent, failure, limits.output_lines);
@@ -185,78 +179,7 @@ fn print_output(page: &mut Page, indent: usize, failure: &FailureGroup, max_line
     }
 }
 
-/// Prints the failure's details, shortened to about `max_lines` lines. Keeps the last lines for a
-/// safety violation, whose details are an event history, and the first lines otherwise.
-fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lines: usize) {
-    // If the failure has a log filter, its first detail line may explain the operations that the
-    // filtered log shows. Print that line even if `max_lines` is 0.
-    let is_explained = failure.log_filter.is_some() && failure.detail_hint.is_some();
-    if max_lines == 0 && !is_explained {
-        return;
-    }
-    let width = page.width.saturating_sub(indent + 2);
-    let indent_continuation =
-        |(i, line)| if i == 0 { line } else { format!("{HANGING_INDENT}{line}") };
-    let wrap_detail = |line: &String| {
-        let fits = wrap(line, width).len() == 1;
-        let width = if fits { width } else { width.saturating_sub(HANGING_INDENT.len()) };
-        wrap(line, width).into_iter().enumerate().map(indent_continuation)
-    };
-    let mut lines: Vec<String> = failure.details.iter().flat_map(wrap_detail).collect();
-    let shown_lines = match failure.kind {
-        FailureKind::Style => MAX_STYLE_DETAIL_LINES,
-        _ => MAX_DETAIL_LINES,
-    };
-    // Avoid cutting the first detail. It may be a diagnosis that ends with a hint about which code
-    // to look at.
-    let first_detail_lines =
-        failure.details.first().map_or(0, |detail| wrap_detail(detail).count());
-    let shown_lines = shown_lines.min(max_lines.max(first_detail_lines));
-    // Lines of an event history start with a timestamp. A first detail that starts with a letter is
-    // a message from the course's test code, and stays above the history.
-    let is_tester_message = |line: &&String| line.starts_with(char::is_alphabetic);
-    // Cut between two details if possible, so that a wrapped detail is not shown only in part.
-    let is_detail_start =
-        |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANGING_INDENT));
-    // The end of an event history matters most. A broken course rule also has such a history.
-    let is_history = failure.kind == FailureKind::Safety
-        || failure.details.last().is_some_and(|line| line.contains(" s  server "));
-    let shown_lines = if !is_history {
-        (first_detail_lines.max(1)..=shown_lines).rev().find(is_detail_start).unwrap_or(shown_lines)
-    } else if first_detail_lines > 0 && is_tester_message(&&failure.details[0]) {
-        shown_lines
-    } else {
-        let starts_at_detail =
-            |line_count: &usize| is_detail_start(&lines.len().saturating_sub(*line_count));
-        (1..=shown_lines).rev().find(starts_at_detail).unwrap_or(shown_lines)
-    };
-    // If only one line would be omitted, show that line. A note about the omission would take the
-    // same space.
-    let shown_lines = if lines.len() == shown_lines + 1 { lines.len() } else { shown_lines };
-    let omitted = lines.len().saturating_sub(shown_lines);
-    if omitted > 0 && is_history {
-        let message_lines =
-            failure.details.first().filter(is_tester_message).map_or(0, |_| first_detail_lines);
-        let (message_lines, left_out) =
-            (message_lines.min(shown_lines), plural(omitted as u64, "earlier line"));
-        lines.splice(message_lines..message_lines + omitted, [format!("… {left_out}")]);
-    } else if omitted > 0 {
-        lines.truncate(shown_lines);
-        lines.push(format!("… {}", plural(omitted as u64, "more line")));
-    }
-    let bar = page.painter.paint(TextStyle::Dim, "│");
-    for line in lines {
-        page.line(&format!("{:indent$}{bar} {line}", ""));
-    }
-}
-
 impl Page {
-    /// Prints `label`, and at most `max_lines` wrapped lines of `text` next to it.
-    fn labelled_at_most(&mut self, indent: usize, label: &str, text: &str, max_lines: usize) {
-        let lines = wrap_at_most(text, self.width.saturating_sub(indent + LABEL_WIDTH), max_lines);
-        self.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), &lines.join("\n"));
-    }
-
     /// Prints the first `max_sentences` sentences of `hint`, each on a new line.
     pub(super) fn hint(&mut self, indent: usize, hint: Option<&Hint>, max_sentences: usize) {
         let sentences = hint.into_iter().flat_map(Hint::sentences).take(max_sentences);
