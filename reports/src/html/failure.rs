@@ -93,7 +93,8 @@ impl<'a> FailureView<'a> {
 /// failed" would say nothing, so such a failure is described by the start of its message.
 pub(super) fn describe_briefly(failure: &FailureGroup) -> String {
     if failure.kind == FailureKind::Check && failure.property.is_none() {
-        return truncate_to_width(&sanitize_line(&failure.message), MAX_BRIEF_WIDTH);
+        let first_sentence = failure.message.split(". ").next().unwrap_or_default();
+        return truncate_to_width(&sanitize_line(first_sentence), MAX_BRIEF_WIDTH);
     }
     let location = failure.location.as_ref().map_or_default(|place| format!(" at `{place}`"));
     sanitize_line(&format!("{}{location}", failure.title()))

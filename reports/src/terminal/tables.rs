@@ -12,7 +12,7 @@ use super::text::{TextStyle, plain};
 use crate::interval::Rate;
 use crate::model::{Report, SuiteReport, TestReport};
 use crate::table::{Align, Cell, EMPTY_CELL, Table};
-use crate::units::{Scaled, count, plural};
+use crate::units::{Scaled, bytes, count, plural};
 use crate::verdict::TestVerdict;
 
 /// Builds the tables for `suite`, and keeps them within `width` columns if possible.
@@ -99,7 +99,7 @@ fn median_costs(test: &TestReport) -> [Option<String>; 5] {
     [
         test.virtual_s.map(|time| Scaled::durations(time).middle()),
         test.rpcs.map(|rpcs| plural(rpcs.median, "RPC")),
-        test.bytes.map(|bytes| Scaled::bytes(bytes).middle()),
+        test.bytes.map(|size| bytes(size.median)),
         test.commits.map(|commits| plural(commits.median, "commit")),
         (test.servers > 0).then(|| plural(test.servers.into(), "server")),
     ]

@@ -250,10 +250,10 @@ impl Checkers {
         {
             return Some(Explanation::new(
                 format!(
-                    "in {some_elections}, a candidate received votes from a majority but did not \
-                     become the leader (most recently server {server} in term {term})"
+                    "in {some_elections}, a candidate received votes from a majority, but was not \
+                     seen to act as the leader (most recently server {server} in term {term})"
                 ),
-                Part::CountingVotes,
+                Hint::at([Part::CountingVotes, Part::SendingEntries]),
             ));
         }
         // Ignore refusals by other candidates of the same term. Such a candidate has already voted
