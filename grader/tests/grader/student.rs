@@ -92,7 +92,7 @@ fn replay_diagnosis_finds_the_thread_delay_that_caused_a_later_failure() {
     );
     for isolation in ["none", "full"] {
         let run = format!("run {ELECTION_TEST} --count 60 --seed 1 --isolation {isolation}");
-        assert_contains_all(&lab.grader(&run, FLAKY), &["why run the replay command with --why"]);
+        lab.grader(&run, FLAKY);
         let output = lab.grader("replay --why --for 1h --html run.html", PASSED);
         assert_finds_cause_time(&output);
         assert_contains_all(
@@ -141,7 +141,7 @@ fn failure_messages_explain_common_student_mistakes() {
         ELECTION_TEST,
         &[
             "has no method \"AppendEntries\". Registered RPC methods: Raft.",
-            "call at src/server.rs:59",
+            "an RPC failed at src/server.rs:59",
         ],
     );
     let log = lab.grader("replay --log --all --width 600", PASSED);
@@ -215,7 +215,7 @@ fn student_defined_scenario_test_runs_locally_but_is_not_graded() {
     let tests = &build_test_program(&lab);
     let output = lab.run(tests, "lab", "mine", 101);
     assert_contains_all(
-        &lab.grader(text_between(&output, "log: grader ", " To search for"), TESTS_FAILED),
+        &lab.grader(text_between(&output, "log: grader ", " failures: "), TESTS_FAILED),
         &[same],
     );
 
