@@ -297,7 +297,10 @@ impl Checkers {
             )
         };
         if commit > self.commits.last_committable() {
-            return Err(self.uncommitted_violation(claim(), server, commit).terms([term]));
+            let violation = self.uncommitted_violation(claim(), server, commit).terms([term]);
+            let advice = "leaderCommit in the AppendEntries requests";
+            let hint = self.commit_hint(server).or_at([Part::SendingEntries]);
+            return Err(violation.hint(hint.advise(Part::SendingEntries, advice)));
         }
         if commit > self.servers[server].known_commit {
             return Err(self

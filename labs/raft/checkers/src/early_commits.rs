@@ -20,7 +20,8 @@ impl Checkers {
             return;
         }
         if let Some(end) = self.early_commit_end(server).filter(|end| index <= end.index) {
-            self.record_early_commit(server, index, end, index > last_committable);
+            self.record_early_commit(server, end, index > last_committable);
+            self.warn_of_early_commit(server, index);
         }
     }
 
@@ -36,15 +37,18 @@ impl Checkers {
         let log =
             std::iter::successors(Some(end), |position| self.entry_tree.predecessor(*position));
         let mut log_suffix = log.take_while(|position| position.index >= index);
-        let has_command = log_suffix.any(|position| {
-            self.entry_tree.command_at(position).is_some_and(|entry_command| {
+        let position = log_suffix.find(|position| {
+            self.entry_tree.command_at(*position).is_some_and(|entry_command| {
                 entry_command == command || position.index == index && self.may_wrap(entry_command)
             })
         });
-        if has_command {
-            self.record_early_commit(server, index, end, true);
+        let Some(position) = position else { return false };
+        // A server that applies a committed entry under a wrong index has not committed early.
+        if position.index > self.servers[server].known_commit.min(self.commits.last_committable()) {
+            self.warn_of_early_commit(server, index);
         }
-        has_command
+        self.record_early_commit(server, end, true);
+        true
     }
 
     /// Returns the position of the last entry of the longest log that `server` may have received
@@ -59,21 +63,17 @@ impl Checkers {
             .then(|| ends.find(|end| self.entry_tree.term_at(*end, 0).is_some()))?
     }
 
-    /// Records that `server` has treated `index` as committed before any message announced that
-    /// commit, and issues a warning. The server's log then counts as committed up to `end`. If
-    /// `is_new_ack` is true, also records that `server` stores the log up to `end`.
-    fn record_early_commit(
-        &mut self,
-        server: ServerId,
-        index: LogIndex,
-        end: Position,
-        is_new_ack: bool,
-    ) {
+    /// Records that the log of `server` counts as committed up to `end`. If `is_new_ack` is true,
+    /// also records that `server` stores the log up to `end`.
+    fn record_early_commit(&mut self, server: ServerId, end: Position, is_new_ack: bool) {
         if is_new_ack {
             self.record_ack(server, end.term, end, StorageProof::Received);
         }
         let known_commit = &mut self.servers[server].known_commit;
         *known_commit = end.index.max(*known_commit);
+    }
+
+    fn warn_of_early_commit(&mut self, server: ServerId, index: LogIndex) {
         let message = format!(
             "server {server} treated index {index} as committed, but no message had shown that \
              commit. This is safe only in a cluster in which two servers are a majority"

@@ -201,9 +201,13 @@ impl Checkers {
         let cause = cause.or_else(|| self.explain_timing_fault(&elections));
         let cause = cause.map(|cause| self.widen_timer_hint(cause, scope));
         Some(cause.unwrap_or_else(|| {
-            Explanation::without_hint(match elections.0.len() {
-                1 => "one election was held, but no candidate won".to_owned(),
-                count => format!("{count} elections were held, but no candidate won"),
+            let held = match elections.0.len() {
+                1 => "one election was held".to_owned(),
+                count => format!("{count} elections were held"),
+            };
+            Explanation::without_hint(match scope.after_term {
+                0 => format!("{held}, but no candidate won"),
+                term => format!("after term {term}, {held}, but no candidate won"),
             })
         }))
     }

@@ -233,6 +233,9 @@ impl Checkers {
         }
         if self.entry_tree.logs_agree(leader.log.end, last) == Some(false) {
             let (server, log) = (leader.server, leader.log.end);
+            if log.index == 0 && last.index == 0 {
+                return Err(wrong_term_of_empty_log(server, term, log, last));
+            }
             let message = format!(
                 "server {server}, the leader of term {term}, changed existing entries in its log. \
                  The log now contains {last}, which conflicts with {log}, an entry that the log \
@@ -426,6 +429,29 @@ impl Checkers {
             .terms([term, committed.term])
             .index(committed.index))
     }
+}
+
+/// Describes the leader `server` of `term`, whose requests give two terms for the end of an empty
+/// log. The `earlier` position usually comes from its RequestVote, and `later` from an
+/// AppendEntries.
+fn wrong_term_of_empty_log(
+    server: ServerId,
+    term: Term,
+    earlier: Position,
+    later: Position,
+) -> Violation {
+    let message = format!(
+        "server {server}, the leader of term {term}, sent requests that give index 0 first term \
+         {} and then term {}. Index 0 has no entry, so its term must always be 0",
+        earlier.term, later.term
+    );
+    let hint = if earlier.term == 0 {
+        Part::SendingEntries.advise("prevLogTerm in the AppendEntries requests")
+    } else {
+        Part::RequestingVotes.advise("lastLogTerm in the RequestVote requests")
+    };
+    let hint = hint.or_at((later.term != 0).then_some(Part::SendingEntries));
+    Violation::new(LeaderAppendOnly, message).hint(hint).servers([server]).terms([term])
 }
 
 /// Where the checkers have seen a log entry.

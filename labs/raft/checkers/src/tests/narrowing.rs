@@ -145,3 +145,16 @@ fn hint_omits_snapshots_and_persistence_if_the_run_used_neither() {
     cluster.0.other_requests += 1;
     assert_eq!(cluster.suspects::<()>(Err(violation)), [Part::SendingSnapshots, Saving, Applying]);
 }
+
+#[test]
+fn wrong_term_for_an_empty_log_is_blamed_on_the_request_that_contains_it() {
+    let wrong = position(0, 1);
+    for (in_vote, in_append, part) in
+        [(wrong, EMPTY_LOG, RequestingVotes), (EMPTY_LOG, wrong, Part::SendingEntries)]
+    {
+        let mut cluster = Cluster::new();
+        cluster.elect(0, 1, 1, in_vote).unwrap();
+        let verdict = cluster.deliver(1, &append_request(1, 0, in_append, &[], 0), false);
+        assert_eq!(cluster.suspects(verdict), [part]);
+    }
+}
