@@ -60,7 +60,8 @@ fn assert_no_deadlock(start: fn()) {
 #[test]
 fn cycle_through_a_lock_and_a_send_ends_the_run_before_its_time_limit() {
     let (failure, time) = run_until_failure(|| {
-        let (state, (sender, receiver)) = (Arc::new(RwLock::new(())), bounded(0));
+        let state = Arc::new(RwLock::new(()));
+        let (sender, receiver) = bounded(0);
         let read_state = Arc::clone(&state);
         spawn("store", move || {
             while receiver.recv().is_ok() {
@@ -86,7 +87,8 @@ fn cycle_through_a_lock_and_a_send_ends_the_run_before_its_time_limit() {
 #[test]
 fn threads_that_send_to_each_other_are_a_deadlock() {
     let (failure, _) = run_until_failure(|| {
-        let ((to_a, for_a), (to_b, for_b)) = (bounded(1), bounded(1));
+        let (to_a, for_a) = bounded(1);
+        let (to_b, for_b) = bounded(1);
         for (name, inbox, outbox) in [("a", for_a, to_b), ("b", for_b, to_a)] {
             spawn(name, move || {
                 outbox.send(()).unwrap();
@@ -126,8 +128,10 @@ fn cycle_through_a_receive_is_reported_only_after_the_run_has_failed() {
 fn call_whose_handler_needs_the_callers_lock_is_a_deadlock() {
     let (failure, _) = run_until_failure(|| {
         spawn("caller", || {
-            let (state, reply) = (Arc::new(Mutex::new(())), Slot::new());
-            let (handler_state, handler_reply) = (Arc::clone(&state), reply.clone());
+            let state = Arc::new(Mutex::new(()));
+            let reply = Slot::new();
+            let handler_state = Arc::clone(&state);
+            let handler_reply = reply.clone();
             let _state = state.lock(); // caller locks
             let handler =
                 Builder::new().server("server 3").name("handler").spawn_detached(move || {
@@ -179,7 +183,8 @@ fn threads_that_pile_up_behind_a_blocked_holder_end_the_run_as_a_deadlock() {
         let state = Arc::new(Mutex::new(()));
         let held = Arc::clone(&state);
         spawn("holder", move || {
-            let (_state, (_sender, receiver)) = (held.lock(), unbounded::<()>());
+            let _state = held.lock();
+            let (_sender, receiver) = unbounded::<()>();
             receiver.recv().unwrap();
         });
         sleep(MOMENT);
@@ -215,24 +220,32 @@ fn locking_a_std_lock_twice_is_a_deadlock() {
     }
 }
 
+/// Spawns a thread that holds a lock while it calls `send`, and a receiver that needs the lock.
+fn spawn_send_cycle(send: fn(&labrt::channel::Sender<()>) -> bool) {
+    let state = Arc::new(Mutex::new(()));
+    let (sender, receiver) = bounded(0);
+    let store_state = Arc::clone(&state);
+    spawn("store", move || receiver.iter().for_each(|()| drop(store_state.lock())));
+    spawn("applier", move || {
+        let _state = state.lock();
+        while send(&sender) {}
+    });
+}
+
 #[test]
 fn cycle_with_a_timeout_is_no_deadlock() {
     assert_no_deadlock(|| {
-        let (state, (sender, receiver)) = (Arc::new(Mutex::new(())), bounded(0));
-        let wanted = Arc::clone(&state);
-        spawn("store", move || receiver.iter().for_each(|()| drop(wanted.lock())));
-        spawn("applier", move || {
-            let _state = state.lock();
-            while sender.send_timeout((), 2 * TIME_LIMIT).is_ok() {}
-        });
+        spawn_send_cycle(|sender| sender.send_timeout((), 2 * TIME_LIMIT).is_ok());
     });
 }
 
 #[test]
 fn send_to_a_channel_with_a_second_receiver_is_no_deadlock() {
     assert_no_deadlock(|| {
-        let (state, (sender, receiver)) = (Arc::new(Mutex::new(())), bounded(0));
-        let (wanted, late_receiver) = (Arc::clone(&state), receiver.clone());
+        let state = Arc::new(Mutex::new(()));
+        let (sender, receiver) = bounded(0);
+        let wanted = Arc::clone(&state);
+        let late_receiver = receiver.clone();
         spawn("store", move || receiver.iter().for_each(|()| drop(wanted.lock())));
         spawn("late store", move || {
             sleep(2 * TIME_LIMIT);
@@ -252,7 +265,8 @@ fn idle_workers_that_share_a_receiver_are_no_deadlock() {
         let jobs = Arc::new(Mutex::new(receiver.clone()));
         let std_jobs = Arc::new(sync::Mutex::new(receiver));
         for _ in 0..3 {
-            let (jobs, std_jobs) = (Arc::clone(&jobs), Arc::clone(&std_jobs));
+            let jobs = Arc::clone(&jobs);
+            let std_jobs = Arc::clone(&std_jobs);
             spawn("worker", move || jobs.lock().recv().unwrap());
             spawn("std worker", move || std_jobs.lock().unwrap().recv().unwrap());
         }
@@ -263,7 +277,8 @@ fn idle_workers_that_share_a_receiver_are_no_deadlock() {
 #[test]
 fn idle_threads_that_await_each_others_messages_are_no_deadlock() {
     assert_no_deadlock(|| {
-        let ((to_a, for_a), (to_b, for_b)) = (unbounded(), unbounded());
+        let (to_a, for_a) = unbounded();
+        let (to_b, for_b) = unbounded();
         for (inbox, outbox) in [(for_a, to_b), (for_b, to_a)] {
             spawn("idle", move || {
                 outbox.send(()).unwrap();
@@ -271,7 +286,8 @@ fn idle_threads_that_await_each_others_messages_are_no_deadlock() {
             });
         }
         spawn("idle in std", || {
-            let (state, changed) = (sync::Mutex::new(()), sync::Condvar::new());
+            let state = sync::Mutex::new(());
+            let changed = sync::Condvar::new();
             drop(changed.wait(state.lock().unwrap()));
         });
     });
@@ -294,13 +310,7 @@ fn long_queue_for_a_std_lock_that_is_released_is_no_deadlock() {
 #[test]
 fn cycle_in_a_crashed_server_is_no_deadlock() {
     assert_no_deadlock(|| {
-        let (state, (sender, receiver)) = (Arc::new(Mutex::new(())), bounded(0));
-        let wanted = Arc::clone(&state);
-        spawn("store", move || receiver.iter().for_each(|()| drop(wanted.lock())));
-        spawn("applier", move || {
-            let _state = state.lock();
-            while sender.send(()).is_ok() {}
-        });
+        spawn_send_cycle(|sender| sender.send(()).is_ok());
         machine::crash("server 1");
     });
 }

@@ -35,7 +35,8 @@ fn an_audit_in_every_look(tools: &BrowserTools) {
 
 fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
     let page = open_html(tools, &html::audit::render(&audits::large_audit()), Appearance::LAPTOP);
-    let (rows, entries) = (".matrix tbody tr", "details.entry");
+    let rows = ".matrix tbody tr";
+    let entries = "details.entry";
     assert_eq!((page.count(rows), page.count(entries)), (7, 10));
     // Clicking the link in a row of the matrix expands the entry of that bug.
     assert_eq!(page.count(".bug .description"), 0, "too much is not as it should be");

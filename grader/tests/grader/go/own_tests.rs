@@ -75,17 +75,19 @@ fn own_go_tests_run_locally_and_in_a_job_that_passes_the_submission_as_tests() {
         dir.write(&format!("mit/src/{package}/a_test.go"), EMPTY_TEST);
         dir.write(&format!("mit/src/{package}/x.go"), "package x");
     }
+    let one_lab = &["pass part2/a 1 run", "1 test: 1 pass"][..];
+    let both_labs = &["pass one-part2/a 1 run", "pass two-part2/a 1 run", "2 tests: 2 pass"][..];
     for (folder, selection, tests, passed) in [
-        ("flat", "", ".", "pass part2/a 1 run"),
-        ("mit", "", ".", "pass two-part2/a 1 run"),
-        ("mit", "", "src", "pass two-part2/a 1 run"),
-        ("mit", "-S src/two", ".", "pass part2/a 1 run"),
-        ("mit/src/two", "", ".", "pass part2/a 1 run"),
-        ("lab", "--test raft-4a/initial", ".", "pass raft-4a/initial"),
+        ("flat", "", ".", one_lab),
+        ("mit", "", ".", both_labs),
+        ("mit", "", "src", both_labs),
+        ("mit", "-S src/two", ".", one_lab),
+        ("mit/src/two", "", ".", one_lab),
+        ("lab", "--test raft-4a/initial", ".", &["pass raft-4a/initial", "1 test: 1 pass"]),
     ] {
-        assert_contains_all(&run_in(&dir, folder, false, selection, 0), &[passed]);
+        assert_contains_all(&run_in(&dir, folder, false, selection, 0), passed);
         let args = format!("{selection} --tests {tests}");
-        assert_contains_all(&run_in(&dir, folder, true, &args, 0), &[passed]);
+        assert_contains_all(&run_in(&dir, folder, true, &args, 0), passed);
     }
 }
 
