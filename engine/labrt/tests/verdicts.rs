@@ -271,7 +271,7 @@ fn select_that_spins_on_a_closed_channel_is_explained_by_that_channel() {
     });
     assert_location(&verdict, &line_of!("closed select"));
     assert_mentions(&verdict, &["keeps receiving from a closed channel", &notes[0]]);
-    assert!(!verdict.message.contains("Add a sleep"), "{verdict:?}");
+    assert!(!verdict.message.contains("never sleeps"), "{verdict:?}");
 }
 
 #[test]
@@ -302,7 +302,7 @@ fn polling_without_sleeping_is_reported_as_a_busy_wait() {
         keep_simulation_active();
     });
     assert_location(&verdict, &line_of!("poll"));
-    assert_mentions(&verdict, &["server 1/poller", "without ever waiting"]);
+    assert_mentions(&verdict, &["server 1/poller", "without ever waiting", "never sleeps"]);
     // The polling loop is still a busy wait if it sometimes blocks because another thread holds the
     // lock.
     let verdict = expect_verdict(VerdictKind::BusyWait, move || {

@@ -6,7 +6,7 @@ use labrt::world::Busy;
 use protocol::{Failure, FailureKind, Warning};
 
 /// Advice that is appended to each message about a busy-waiting thread.
-const ADVICE: &str = "Add a sleep to the loop, or wait on a condition variable or a channel";
+const ADVICE: &str = "If the loop waits for an event, make it sleep or block";
 
 /// Returns the runtime's `notes`, preceded by a warning for each busy-waiting thread. A loop gets
 /// no warning if a note, such as the note about a closed channel, is about the same location.
@@ -48,8 +48,8 @@ mod tests {
     fn busy_waiting_fails_the_run_only_above_the_thread_limit() {
         let busy = Busy { thread: "applier".to_owned(), at: "src/apply.rs:7:9".to_owned() };
         let expected = "busy wait: thread `applier` checks a condition in a loop without blocking \
-                        (at src/apply.rs:7:9). Add a sleep to the loop, or wait on a condition \
-                        variable or a channel";
+                        (at src/apply.rs:7:9). If the loop waits for an event, make it sleep or \
+                        block";
         assert_eq!(format_warning(&busy), Warning::at("src/apply.rs:7:9", expected));
         let busy_threads = [busy];
         assert!(

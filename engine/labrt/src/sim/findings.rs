@@ -212,9 +212,7 @@ pub(super) fn busy_wait_failure(
     let fact = format!("{label} has run {MAX_BUSY_STEPS} scheduler steps without ever waiting");
     let message = match closed_at {
         Some(closed_at) => format!("{fact}, because {}", describe_closed_channel(closed_at)),
-        None => format!(
-            "{fact}. Add a sleep to the thread's loop, or wait on a condition variable or a channel"
-        ),
+        None => format!("{fact}. The thread is in a loop that never ends or never sleeps"),
     };
     let location = closed_at.unwrap_or(location);
     let verdict =
