@@ -238,10 +238,18 @@ pub fn reminder<'a>(
     failures: impl IntoIterator<Item = &'a RememberedFailure>,
     count_option: Option<&str>,
 ) -> Option<String> {
-    let (tests, runs) = describe(&failures.into_iter().collect::<Vec<_>>())?;
+    let failures: Vec<_> = failures.into_iter().collect();
+    let (tests, runs) = describe(&failures)?;
+    let lacks_only_seeds =
+        failures.iter().all(|failure| failure.passes >= failure.required_passes());
+    let missing = match failures.len() {
+        1 if lacks_only_seeds => "with the seed that failed",
+        _ if lacks_only_seeds => "with the seeds that failed",
+        _ => &runs,
+    };
     let change = count_option.map_or_default(|option| format!(" without `{option}`"));
     Some(format!(
-        "note: {tests} failed before, and must still pass {runs}. To continue, run the tests \
+        "note: {tests} failed before, and must still pass {missing}. To continue, run the tests \
          again{change}"
     ))
 }
@@ -322,6 +330,19 @@ mod tests {
     fn failure_stays_until_its_seed_has_passed() {
         let without_seed = TestResults { has_repeated_seed: false, ..passes("a/x", 1000) };
         assert_eq!(missing_after(&[&[failure("a/x", 1, 1, 1)], &[without_seed]]), [1]);
+    }
+
+    #[test]
+    fn reminder_names_the_seed_if_enough_other_runs_have_passed() {
+        let reminder_after = |passed| {
+            let mut failures = Vec::new();
+            apply(&mut failures, &failure("a/x", 1, 1, 1), "1");
+            let without_seed = TestResults { has_repeated_seed: false, ..passes("a/x", passed) };
+            apply(&mut failures, &without_seed, "2");
+            reminder(&failures, Some("--count")).unwrap()
+        };
+        assert!(reminder_after(70).contains("must still pass 7 more runs."));
+        assert!(reminder_after(77).contains("must still pass with the seed that failed."));
     }
 
     #[test]
