@@ -3,8 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use browser::Appearance;
 use browser::tools::BrowserTools;
+use browser::{Appearance, keys};
 use reports::html;
 
 use crate::classes;
@@ -85,11 +85,10 @@ fn questions_in_every_look(tools: &BrowserTools) {
 }
 
 fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
-    let (tab, down, enter) = ("\u{e004}", "\u{e015}", "\u{e007}");
     let page = open_questions(tools, 3);
     let tab_to = |selector: &str| {
         let tab_reaches_target = |_: &usize| {
-            page.press(tab);
+            page.press(keys::TAB);
             page.eval(&format!("return document.activeElement.matches('{selector}')")) == true
         };
         assert!((0..20).find(tab_reaches_target).is_some(), "Tab does not lead to {selector}");
@@ -98,7 +97,7 @@ fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
     tab_to("[data-id=q0] input");
     page.press(" ");
     tab_to("[data-id=q1] input");
-    page.press(down);
+    page.press(keys::DOWN);
     assert_eq!(parse_answers(&page.text("#command code"))[1], "q1=accept");
     tab_to(".students");
     page.press("o'neil $HOME, s2,");
@@ -107,10 +106,10 @@ fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
     page.press(" ");
     assert_eq!(page.text("#open"), "0 of 3 questions not answered");
     tab_to("[data-id=q2] .clear");
-    page.press(enter);
+    page.press(keys::ENTER);
     assert_eq!(page.text("#open"), "1 of 3 questions not answered");
     tab_to("#command .copy");
-    page.press(enter);
+    page.press(keys::ENTER);
     page.until("the command is copied", |page| !page.clipboard().is_empty());
     let odd = format!("q0={}", classes::SPECIAL_NAME);
     assert_eq!(parse_answers(&page.clipboard()), [&odd, "q1=o'neil $HOME,s2"]);

@@ -1,7 +1,7 @@
 //! Tests the content and the layout of the page of a report, and of the page of one run.
 
 use browser::tools::BrowserTools;
-use browser::{Appearance, Page};
+use browser::{Appearance, Page, keys};
 use protocol::Failure;
 use reports::Timeline;
 use reports::html::timelines::Timelines;
@@ -203,7 +203,7 @@ fn run_near_a_limit_is_marked_in_the_row_the_bars_and_the_table(tools: &BrowserT
         page.click("details.test > summary .name");
         assert_eq!(page.text(".figures tbody tr"), "RPCs for the first election 4 4 4 30");
         assert_eq!(page.text("tr.alert"), "RPCs while idle 20 24 58 60");
-        page.type_into(".pick input", "\u{e010}"); // The End key
+        page.type_into(".pick input", keys::END);
         assert!(page.text(".pick output").starts_with("run 10 · passed near a limit"));
         page.assert_no_problems(&format!("near-limit-{}", appearance.width));
     }

@@ -3,7 +3,7 @@
 use std::fs;
 
 use browser::tools::BrowserTools;
-use browser::{Appearance, Page};
+use browser::{Appearance, Page, keys};
 use reports::Timeline;
 use reports::html::timelines::Timelines;
 use reports::html::{self, Run};
@@ -281,11 +281,10 @@ fn previous_event_after_go_to_failure_is_the_failing_event(tools: &BrowserTools)
 }
 
 fn row_of_the_event_list_keeps_the_focus_after_enter(tools: &BrowserTools) {
-    let (tab, enter) = ("\u{e004}", "\u{e007}");
     let page = open_run_that_fails_at_a_crash(tools);
     page.click(".tl-list > summary");
     page.until("the list is filled", |page| page.count(".tl-list button") > 1);
-    page.press(&[tab, tab, enter].concat());
+    page.press(&[keys::TAB, keys::TAB, keys::ENTER].concat());
     let selected = page.call_timeline("selected()");
     assert!(selected.is_u64(), "{selected}");
     assert_eq!(page.eval("return Number(document.activeElement.dataset.event)"), selected);
