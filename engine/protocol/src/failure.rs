@@ -295,6 +295,11 @@ impl Failure {
         };
         if is_title_redundant { message } else { format!("{title}: {message}") }
     }
+
+    /// Returns the [headline](Self::headline) without the hint.
+    pub fn headline_without_hint(&self) -> String {
+        Self { hint: None, ..self.clone() }.headline()
+    }
 }
 
 impl fmt::Display for Failure {

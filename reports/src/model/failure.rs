@@ -101,7 +101,7 @@ impl FailureGroup {
 
     /// Returns the kind and the message of the failure, without the hint.
     pub(crate) fn headline(&self) -> String {
-        Failure { hint: None, ..self.as_failure() }.headline()
+        self.as_failure().headline_without_hint()
     }
 
     /// Returns the replay options that print the most useful log of this failure.

@@ -22,7 +22,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use anstyle::{AnsiColor, Style};
-use protocol::{Failure, FailureKind};
+use protocol::FailureKind;
 use reports::groups::{GROUP_CAP, Key};
 use reports::{Overrun, RunOutcome};
 
@@ -154,7 +154,7 @@ fn new_failure(outcome: &RunOutcome, printed: &mut BTreeSet<Key>) -> Option<Stri
     if printed.len() >= GROUP_CAP || !printed.insert(Key::across_tests(&failure)) {
         return None;
     }
-    let headline = Failure { hint: None, ..Failure::clone(&failure) }.headline();
+    let headline = failure.headline_without_hint();
     Some(format!("{}: {}", outcome.test, headline.lines().next().unwrap_or_default()))
 }
 

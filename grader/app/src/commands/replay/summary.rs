@@ -39,7 +39,7 @@ pub(super) fn wrap_on_terminal(text: String, screen: Screen) -> String {
 }
 
 fn describe_failure(failure: &Failure) -> Vec<String> {
-    let facts = Failure { hint: None, ..failure.clone() }.headline();
+    let facts = failure.headline_without_hint();
     let hint = reports::hint::for_failure(failure);
     let mut lines = vec![format!("failed: {facts}")];
     lines.extend(failure.location.iter().map(|location| format!("  at: {location}")));

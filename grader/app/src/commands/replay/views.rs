@@ -187,10 +187,9 @@ fn render_html_page(
 ) -> String {
     let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
     let pass_text = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
-    let outcome = result.failure().map_or_else(
-        || pass_text.to_owned(),
-        |failure| protocol::Failure { hint: None, ..failure.clone() }.headline(),
-    );
+    let outcome = result
+        .failure()
+        .map_or_else(|| pass_text.to_owned(), protocol::Failure::headline_without_hint);
     // The first line of the failure text is skipped below, because `outcome` already contains it.
     let details = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
     let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));
