@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with: {go-version: "1.25", cache: false}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: "17"}
       - name: install the oldest Rust that the toolkit works with
         run: |
@@ -39,12 +39,16 @@ jobs:
               .ci/release
               chown -R --reference=. dist target'
       - run: .ci/test-archive dist/grader-*-linux.tar.gz
+      - uses: actions/setup-node@v7
+        with: {node-version: "26"}
+      - run: .ci/test-action dist/grader-*-linux.tar.gz
       - run: .ci/newest-rust dist/grader-*-linux.tar.gz
       - name: execute the dev containers, workflows and autograders
         run: |
           sudo apt-get update
           sudo apt-get install -y buildah debootstrap debian-archive-keyring python3-yaml
-          sudo --preserve-env env "PATH=$PATH" .ci/test-handouts dist/grader-*-linux.tar.gz
+          sudo env "PATH=$PATH" "HOME=$HOME" "RUSTUP_TOOLCHAIN=$RUSTUP_TOOLCHAIN" \
+            .ci/test-handouts dist/grader-*-linux.tar.gz
       - run: .ci/image
       - uses: actions/upload-artifact@v7
         with:

@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           path: lab grader
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: {node-version: "26"}
       - run: LAB_TEST_SEED=$GITHUB_RUN_ID .ci/run
         working-directory: lab grader

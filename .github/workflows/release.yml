@@ -1,5 +1,6 @@
 # For a tag: the command as a static binary and as a container image for each processor, with
-# checksums; see archive.yml. Nothing is published before all checks have passed.
+# checksums, and the GitLab template; see archive.yml.
+# Nothing is published before all checks have passed.
 name: release
 on:
   push:
@@ -14,7 +15,7 @@ jobs:
       - uses: actions/checkout@v7
       - name: the tag is the workspace's version
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: {node-version: "26"}
       - name: all tests, with the full campaigns
         run: LAB_FULL=1 .ci/run
@@ -28,10 +29,25 @@ jobs:
     timeout-minutes: 20
     permissions:
       contents: write
+      packages: write
     steps:
+      - uses: actions/checkout@v7
       - uses: actions/download-artifact@v8
         with: {pattern: dist-*, merge-multiple: true, path: dist}
-      - name: attach the archives and the images to the release
+      - name: publish the image, and write the GitLab template that uses it
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
+          for processor in x86_64 aarch64; do
+            docker load --input dist/grader-*-"$processor"-image.tar.gz
+            docker tag grader "$image-$processor"
+            docker push "$image-$processor"
+          done
+          docker buildx imagetools create --tag "$image" "$image"-{x86_64,aarch64}
+          .ci/gitlab-template "$image" >dist/gitlab.yml
+      - name: attach the archives, the images and the template to the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

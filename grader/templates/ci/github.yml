@@ -30,8 +30,13 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: always()
         with:
+          path: report.html
+          # A browser opens an artifact that is not zipped.
+          archive: false
+          if-no-files-found: ignore
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
           name: report
-          path: |
-            report.html
-            report.json
+          path: report.json
           if-no-files-found: ignore

@@ -10,6 +10,8 @@ grade:
       --junit junit.xml --json report.json --html report.html
   artifacts:
     when: always
+    # Links these files in the merge request.
+    expose_as: Reports
     paths: [report.json, report.html]
     reports:
       junit: junit.xml

@@ -19,82 +19,27 @@ trap 'rm -rf "$scratch"' EXIT
 # No file of the lab may choose settings or a toolchain.
 cd "$scratch"
 
-fail() {
-    echo "error: $*" >&2
-    exit 1
-}
-
-as_root() {
-    if ((EUID == 0)); then
-        "$@"
-    elif command -v sudo >/dev/null; then
-        sudo --preserve-env "$@"
-    else
-        fail "\`$*\` must run as root, but sudo is not installed. Run this script once as root"
-    fi
-}
-
-# Installs Debian's packages.
-add() {
-    as_root apt-get update -qq ||
-        fail "\`apt-get update\` could not fetch the package lists. Check the network connection"
-    DEBIAN_FRONTEND=noninteractive as_root apt-get install -y -qq --no-install-recommends "$@"
-}
-
-# Whether the program $1 is there in the version $2 or a later one.
-has() {
-    local version
-    version=$("$1" --version 2>/dev/null) && [[ $version =~ [0-9][0-9.]* ]] &&
-        printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort --check=quiet --version-sort
-}
-
-starts() { bash "$toolkit/grader/build/starts.sh" "$1"; }
-
-add_rust() {
-    local rust={{ rust_version }}
-    command -v cc >/dev/null || add ca-certificates gcc libc6-dev
-    if ! command -v rustup >/dev/null; then
-        if has rustc "$rust"; then return; fi
-        # Older distributions do not have Rust's installer; there it comes from its makers.
-        if ! add ca-certificates rustup; then
-            add ca-certificates curl
-            curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs |
-                sh -s -- -y --no-modify-path --default-toolchain none
-            as_root ln -sf ~/.cargo/bin/* /usr/local/bin
-        fi
-    fi
-    if [[ $(rustc --version 2>/dev/null) != "rustc $rust"[.\ ]* ]]; then
-        # Without the documentation, which is larger than all the rest.
-        rustup toolchain install "$rust" --profile minimal
-        rustup default "$rust"
-    fi
+{{ functions }}
+# Makes the lab's Rust the default of this machine.
+set_up_rust() {
+    add_rust {{ rust_version }}
+    [[ ${RUSTUP_TOOLCHAIN-} != "{{ rust_version }}" ]] || rustup default "$RUSTUP_TOOLCHAIN"
 {% if rust %}
-    cargo clippy --version >/dev/null 2>&1 || rustup component add clippy rustfmt
+    add_linters
 {% endif %}
 }
 {% if downloads %}
 
 # Takes the prebuilt grader from the release archive at the address $1, which has the checksum $2.
 download() {
-    local release=$scratch/release.tar.gz found
     local remedy="the instructor must correct [download] in the settings and run \`grader setup\`"
-    command -v curl >/dev/null || add ca-certificates curl
-    curl --globoff --fail --silent --show-error --location --retry 3 --output "$release" "$1" ||
-        fail "cannot download $1. Check the network connection. If the network works, $remedy"
-    found=$(sha256sum <"$release")
-    [[ $found == "$2 "* ]] ||
-        fail "the file at $1 has the checksum ${found%% *}, but $2 was expected." \
-            "To fix this, $remedy"
-    tar xzf "$release" -C "$scratch" --strip-components=1 --no-same-owner ||
-        fail "the file at $1 is not a release archive of the grader. To fix this, $remedy"
-    starts "$scratch/grader" ||
-        fail "the archive at $1 contains no grader that runs on this machine ($(uname -m))." \
-            "To fix this, $remedy"
-    found=$("$scratch/grader" --version)
+    local found
+    unpack_release "$1" "$2" release "$remedy"
+    found=$(release/grader --version)
     [[ $found == "grader {{ version }}" ]] ||
         fail "the archive at $1 contains $found, but the lab needs grader {{ version }}." \
             "To fix this, $remedy"
-    install -D "$scratch/grader" "$toolkit/bin/grader"
+    install -D release/grader "$toolkit/bin/grader"
 }
 {% endif %}
 {% if debian %}
@@ -144,12 +89,12 @@ if [[ ! -x $grader || $(cat "$toolkit/installed" 2>/dev/null) != "$mark" ]]; the
 fi
 
 {% if rust %}
-add_rust
+set_up_rust
 {% elif go_tests %}
-if $is_new && [[ -e $toolkit/compiled ]]; then add_rust; fi
+if $is_new && [[ -e $toolkit/compiled ]]; then set_up_rust; fi
 {% else %}
 # A grader that is not prebuilt asks cargo for its judge in each call.
-if [[ -e $toolkit/compiled ]]; then add_rust; fi
+if [[ -e $toolkit/compiled ]]; then set_up_rust; fi
 {% endif %}
 if $is_new; then bash "$toolkit/grader/build/all.sh" {{ part }}; fi
 {% if go %}

@@ -67,3 +67,17 @@ jobs:
 {% endfor %}
           if-no-files-found: ignore
           overwrite: true
+{% for file in files if file is endingwith ".html" %}
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          path: >-
+            {{ file }}
+          # A browser opens an artifact that is not zipped.
+          archive: false
+          # Only `overwrite` uses this name, which must be the name of the file.
+          name: >-
+            {{ file | split("/") | last }}
+          if-no-files-found: ignore
+          overwrite: true
+{% endfor %}

@@ -143,11 +143,6 @@ fn cluster_rejects_unsupported_commands_and_options() {
 }
 
 /// Runs the validator `check` in `dir`, and asserts that it accepts the generated files.
-fn assert_check_passes(dir: &TestDir, mut check: Command) {
-    let output = check.current_dir(dir.path("")).output().expect("it is installed");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
-}
-
 #[needs(schemas)]
 #[test]
 #[ignore = "slow"]
@@ -158,45 +153,7 @@ fn generated_kubernetes_manifests_pass_validation() {
         fs::create_dir(dir.path("all")).expect("made");
         dir.plain_grader(&format!("cluster kubernetes {work}")).assert().success();
         check.args(["--strict", "kubernetes/shards.yaml", "kubernetes/merge.yaml"]);
-        assert_check_passes(&dir, check);
-    }
-}
-
-#[needs(schemas)]
-#[test]
-#[ignore = "slow"]
-fn generated_github_and_gitlab_files_pass_schema_validation() {
-    for work in ["run part2 --count 9", "class all --html", "explore --for 2h"] {
-        let dir = TestDir::new();
-        fs::create_dir(dir.path("all")).expect("made");
-        dir.plain_grader("new raft mine --ci github,gitlab").assert().success();
-        for engine in ["github", "gitlab"] {
-            dir.plain_grader(&format!("cluster {engine} {work}")).assert().success();
-        }
-        for (schema, files) in [
-            (
-                "github-workflows",
-                [".github/workflows/shards.yml", "mine/.github/workflows/grade.yml"],
-            ),
-            ("gitlab-ci", [".gitlab-ci.yml", "mine/.gitlab-ci.yml"]),
-        ] {
-            let mut check = Command::new("check-jsonschema");
-            check.args(["--builtin-schema", &format!("vendor.{schema}")]).args(files);
-            assert_check_passes(&dir, check);
-        }
-    }
-}
-
-#[needs(schemas)]
-#[test]
-#[ignore = "slow"]
-fn ci_examples_in_the_manual_pass_schema_validation() {
-    let dir = TestDir::new();
-    let mut blocks = testkit::manual_page("ci.md").split("```yaml\n").skip(1);
-    for schema in ["vendor.github-workflows", "vendor.gitlab-ci"] {
-        let (job, _) = blocks.next().and_then(|block| block.split_once("```")).expect("a job");
-        let mut check = Command::new("check-jsonschema");
-        check.args(["--builtin-schema", schema]).arg(dir.write("job.yml", job));
-        assert_check_passes(&dir, check);
+        let output = check.current_dir(dir.path("")).output().expect("it is installed");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     }
 }

@@ -47,6 +47,7 @@ mod style;
 mod toolkit;
 mod usage;
 mod watch;
+mod workflows;
 
 use std::fs::{self, File};
 use std::io::Write;

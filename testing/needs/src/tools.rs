@@ -83,10 +83,11 @@ pub(crate) const ALL: [Tool; 9] = [
     Tool {
         name: "schemas",
         env_variable: "LAB_SCHEMAS",
-        description: "shellcheck, and `pip install check-jsonschema kubernetes-validate`",
+        description: "actionlint, shellcheck, and `pip install check-jsonschema \
+                      kubernetes-validate`",
         machine_check: NO_CHECK,
-        install_check: "command -v shellcheck && command -v check-jsonschema && \
-                    command -v kubernetes-validate",
+        install_check: "command -v actionlint && command -v shellcheck && \
+                        command -v check-jsonschema && command -v kubernetes-validate",
     },
     Tool {
         name: "slurm",

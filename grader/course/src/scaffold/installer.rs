@@ -136,6 +136,7 @@ impl<'a> Installer<'a> {
         let needs_go = self.project.kind == ProjectKind::GoCourse
             || language.is_some_and(|language| language.name == "go");
         let defaults = context! {
+            functions => include_str!("../../../build/install-functions.sh"),
             version => cli::version(),
             downloads => downloads.collect::<Vec<_>>(),
             part => self.build_target,
