@@ -20,7 +20,7 @@ workspace_key() { sed -n "s/^$1 = \"\(.*\)\".*/\1/p" "$toolkit/Cargo.toml" | hea
 
 # Prints the checksum of the release archive at the URL $1. Prints nothing if there is no release.
 published_checksum() {
-    fetch "$1.sha256" checksum || return 0
+    fetch "$1.sha256" checksum >&2 || return 0
     # A private server answers with its login page.
     sed -nE 's/^([0-9a-f]{64}) .*/\1/p' checksum
 }
