@@ -34,7 +34,7 @@ jobs:
         run: |
           docker run --rm --volume "$PWD:/clone" --workdir /clone \
             "rust:$RUSTUP_TOOLCHAIN-bookworm" sh -ec '
-              apt-get update && apt-get install -y --no-install-recommends python3
+              apt-get update && apt-get install -y --no-install-recommends musl python3
               git config --global safe.directory /clone
               .ci/release
               chown -R --reference=. dist target'
