@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
 use crate::markdown;
-use crate::model::{FailureGroup, Report, SuiteReport, TestReport};
+use crate::model::{Report, SuiteReport, TestReport};
 use crate::plain_text::{self, sanitize_line};
 use crate::units::plural;
 use crate::verdict::{NOT_RUN, TestVerdict};
@@ -26,8 +26,8 @@ pub fn summary(report: &Report) -> String {
 }
 
 /// Returns the annotation lines to print, such as an error for a failed test and a warning for a
-/// flaky test. A test that only repeats the failures of earlier tests gets no annotation. Source
-/// paths are prefixed with `root`, which is the package's folder inside the repository.
+/// flaky test or a busy wait. A test that only repeats the failures of earlier tests gets no
+/// annotation. Source paths are prefixed with `root`, the package's folder inside the repository.
 pub fn annotations(report: &Report, root: &Path) -> String {
     let causes = report.causes();
     let is_repetition = |test: &TestReport| {
@@ -41,7 +41,7 @@ pub fn annotations(report: &Report, root: &Path) -> String {
     let failed = tests_with(&[TestVerdict::Fail]);
     let uncertain = tests_with(&[TestVerdict::Flaky, TestVerdict::Undetermined]).into_iter();
     let uncertain = uncertain.filter(|(_, test)| !test.is_not_run());
-    let mut errors: Vec<String> = plain_text::describe_overruns(report)
+    let mut errors: Vec<String> = plain_text::describe_session_failures(report)
         .iter()
         .map(|(name, message)| annotation("error", &[("title", name)], message))
         .collect();
@@ -57,12 +57,12 @@ pub fn annotations(report: &Report, root: &Path) -> String {
     errors.extend(failed.map(|(suite, test)| test_annotation("error", suite, test, root)));
     errors.extend(unimplemented_annotations(report, root));
     let mut warnings: Vec<String> = not_run_warning(report).into_iter().collect();
-    let unobserved = report.unobserved();
-    warnings
-        .extend(unobserved.map(|message| {
-            annotation("warning", &[("title", "properties not checked")], &message)
-        }));
     warnings.extend(uncertain.map(|(suite, test)| test_annotation("warning", suite, test, root)));
+    warnings.extend(report.ci_warnings().iter().map(|warning| {
+        let location = warning.location.and_then(|location| source_location(location, root));
+        let text = plain_text::sanitize_and_truncate(&warning.lines().join("\n"), MAX_TEXT_CHARS);
+        located_annotation("warning", &warning.title, location, &text)
+    }));
     limit_annotations("error", errors) + &limit_annotations("warning", warnings)
 }
 
@@ -129,7 +129,7 @@ fn limit_annotations(kind: &str, mut lines: Vec<String>) -> String {
         lines.truncate(MAX_ANNOTATIONS - 1);
         let message = format!(
             "{} not shown here. See the job summary for the full list.",
-            plural(excess as u64 + 1, "more test")
+            plural(excess as u64 + 1, "more result")
         );
         lines.push(annotation(kind, &[("title", "more results")], &message));
     }
@@ -138,18 +138,29 @@ fn limit_annotations(kind: &str, mut lines: Vec<String>) -> String {
 
 fn test_annotation(kind: &str, suite: &SuiteReport, test: &TestReport, root: &Path) -> String {
     let title = format!("{}: {}", test.id, test.words());
-    let location = test.failures.iter().find_map(|failure| source_location(failure, root));
-    let mut properties = vec![("title", title.as_str())];
+    let mut locations = test.failures.iter().filter_map(|failure| failure.location.as_deref());
+    let location = locations.find_map(|location| source_location(location, root));
+    let text = plain_text::describe_test(suite, test, MAX_TEXT_CHARS);
+    located_annotation(kind, &title, location, &text)
+}
+
+/// Formats an annotation that GitHub shows at `location`, which is a file and a line number.
+fn located_annotation(
+    kind: &str,
+    title: &str,
+    location: Option<(String, String)>,
+    text: &str,
+) -> String {
+    let mut properties = vec![("title", title)];
     if let Some((file, number)) = &location {
         properties.extend([("file", file.as_str()), ("line", number.as_str())]);
     }
-    annotation(kind, &properties, &plain_text::describe_test(suite, test, MAX_TEXT_CHARS))
+    annotation(kind, &properties, text)
 }
 
-/// Returns the file and line number of a failure, if its location is in the submission's source
-/// code.
-fn source_location(failure: &FailureGroup, root: &Path) -> Option<(String, String)> {
-    let mut parts = failure.location.as_deref()?.split(':');
+/// Returns the file and line number of `location`, if it is in the submission's source code.
+fn source_location(location: &str, root: &Path) -> Option<(String, String)> {
+    let mut parts = location.split(':');
     let (file, number) = (Path::new(parts.next()?), parts.next()?);
     // A Rust file outside `src` belongs to the toolkit or to a course's suite, not to the
     // submission.
@@ -196,8 +207,8 @@ mod tests {
         assert_eq!(text.lines().count(), MAX_ANNOTATIONS);
         assert!(
             text.ends_with(
-                "::error title=more results::3 more tests not shown here. See the job summary for \
-                 the full list.\n"
+                "::error title=more results::3 more results not shown here. See the job summary \
+                 for the full list.\n"
             ),
             "{text}"
         );

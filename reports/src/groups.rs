@@ -306,6 +306,8 @@ fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
 /// without a kind is general advice, such as one about too many heartbeats.
 fn may_name_cause(warning: &Warning, failure: &Failure) -> bool {
     match warning.kind {
+        // The failure is the warning itself.
+        _ if warning.to_failure().is_some_and(|denied| denied.key == failure.key) => false,
         // The details of a violation of Raft already list the related departures.
         Some(WarningKind::Departure(_)) => failure.violated().and_then(Property::named).is_none(),
         // A deadlock shows the blocked lines itself.

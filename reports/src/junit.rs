@@ -7,6 +7,9 @@
 //! By default, a flaky test is reported as failed, because it shows a real bug that depends on
 //! timing. Users who prefer to track flaky tests can have them reported as passed, with the same
 //! elements.
+//!
+//! GitLab shows no text for a test case that passed, and never shows the attribute `message`. Each
+//! warning therefore also becomes a skipped test case, whose text GitLab shows.
 
 mod xml;
 
@@ -39,6 +42,12 @@ const MAX_MESSAGE_CHARS: usize = 2_000;
 /// Maximum number of rerun elements for one test. Each element describes an additional failure.
 const MAX_RERUNS: usize = 20;
 
+/// Name of the suite for failures that no single test shows.
+const SESSION_SUITE: &str = "session";
+
+/// Name of the suite for warnings.
+const WARNINGS_SUITE: &str = "warnings";
+
 /// Selects whether a flaky test is reported as failed or as passed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Flaky {
@@ -57,14 +66,43 @@ pub fn render(report: &Report, flaky: Flaky) -> String {
     if !session_failures.is_empty() {
         let cases = session_failures.into_iter().map(|(name, message)| {
             let failure = Element::new("failure").attribute("message", &message).text(message);
-            Element::new("testcase").attribute("name", name).children([failure])
+            extra_case(SESSION_SUITE, &name, failure)
         });
-        suites.push(group("testsuite", "session", cases));
+        suites.push(group("testsuite", SESSION_SUITE, cases));
     }
+    suites.extend(warnings_suite(report));
     group("testsuites", &report.submission.name, suites)
         .attribute("timestamp", start_time(report))
         .attribute("time", format_seconds(report.totals.wall_s))
         .to_document()
+}
+
+/// Returns a suite with one skipped test case for each warning, or `None` if there is no warning.
+fn warnings_suite(report: &Report) -> Option<Element> {
+    let warnings = report.ci_warnings();
+    let cases = warnings.iter().zip(1..).map(|(warning, number)| {
+        let text = plain_text::sanitize_and_truncate(&warning.lines().join("\n"), MAX_TEXT_CHARS);
+        let skipped = Element::new("skipped").attribute("message", &warning.text).text(text);
+        // The number makes the name unique, because GitLab keeps only one case for each name.
+        extra_case(WARNINGS_SUITE, &format!("{number}. {}", warning.title), skipped)
+    });
+    (!warnings.is_empty()).then(|| group("testsuite", WARNINGS_SUITE, cases))
+}
+
+/// Returns a test case of `suite` that does not stand for a test.
+fn extra_case(suite: &str, name: &str, status: Element) -> Element {
+    Element::new("testcase")
+        .attribute("name", name)
+        .attribute("classname", suite)
+        .children([status])
+}
+
+/// Returns a `system-out` element with `lines`, or `None` if there are no lines.
+fn system_out(lines: &[String]) -> Option<Element> {
+    let text = plain_text::sanitize_and_truncate(&lines.join("\n"), MAX_TEXT_CHARS);
+    // In this element, CI services take `[[ATTACHMENT|path]]` as a reference to a file.
+    let text = text.replace("[ATTACHMENT|", "[ ATTACHMENT|");
+    (!lines.is_empty()).then(|| Element::new("system-out").text(text))
 }
 
 /// Returns a `testsuite` or `testsuites` element, with the totals of the test cases in `children`.
@@ -105,6 +143,8 @@ fn test_suite(report: &Report, suite: &SuiteReport, flaky: Flaky) -> Element {
         ("tool", sanitize_line(&report.tool.to_string())),
     ])];
     children.extend(suite.tests.iter().map(|test| test_case(suite, test, flaky)));
+    let notes: Vec<String> = report.ci_notes().iter().map(|note| format!("note: {note}")).collect();
+    children.extend(system_out(&notes));
     group("testsuite", &suite.id, children)
         .attribute("timestamp", start_time(report))
         .attribute("time", format_seconds(suite.tests.iter().map(total_wall_s).sum()))
@@ -122,15 +162,13 @@ fn test_case(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Element {
         ("failed", test.failed.to_string()),
     ];
     entries.extend(test.failure_rate.map(|rate| ("failure-rate", rate.words())));
-    let output = plain_text::unobserved_line(test)
-        .map(|line| Element::new("system-out").text(sanitize_line(&line)));
     Element::new("testcase")
         .attribute("name", sanitize_line(test.short_id()))
         .attribute("classname", sanitize_line(&suite.id))
         .attribute("time", format_seconds(total_wall_s(test)))
         .children([properties(entries)])
         .children(status(suite, test, flaky))
-        .children(output)
+        .children(system_out(&plain_text::warning_lines(test)))
 }
 
 /// Returns the elements that describe the result of `test`. A test that passed has no such element.
@@ -141,7 +179,7 @@ fn status(suite: &SuiteReport, test: &TestReport, flaky: Flaky) -> Vec<Element> 
     let reruns = test.failures.iter().map(|failure| rerun(suite, test, failure));
     match test.verdict {
         TestVerdict::Pass if test.is_passed() => Vec::new(),
-        _ if test.is_not_run() => vec![outcome("skipped")],
+        _ if test.is_not_run() => vec![outcome("skipped").text(message.clone())],
         TestVerdict::Flaky if flaky == Flaky::Passes => reruns.take(MAX_RERUNS).collect(),
         _ => {
             let status = match test.failures.first() {

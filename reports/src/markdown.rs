@@ -5,12 +5,13 @@
 
 use std::fmt::Write;
 
+use crate::ci_warnings::CiWarning;
 use crate::format::Format;
 use crate::interval::Rate;
 use crate::model::{Evidence, FailureGroup, Report, SuiteReport, TestReport};
 use crate::plain_text::{self, sanitize_line};
 use crate::score;
-use crate::terminal::{NOTHING_TESTED, run_statistics};
+use crate::terminal::{NOTHING_TESTED, run_statistics, unwritten};
 use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
 
@@ -33,47 +34,81 @@ const MAX_DETAIL_LINES: usize = 20;
 /// Maximum number of characters in a line.
 const MAX_LINE_CHARS: usize = 1_000;
 
-/// Renders the report as Markdown. Failures that would make the page exceed `max_bytes` bytes are
-/// omitted, and a final line reports their number.
+/// Renders the report as Markdown. Failures and warnings that would make the page exceed
+/// `max_bytes` bytes are omitted, and a final line reports their number.
 pub fn render(report: &Report, max_bytes: usize) -> String {
-    let mut page = heading(report);
+    let warnings = report.ci_warnings();
+    let mut page = heading(report, warnings.len());
     for suite in &report.suites {
         page += &suite_table(suite);
     }
-    let mut left_out = 0;
-    for lab in report.unbuilt() {
-        let heading = format!("\n#### {}\n\n", code_span(&lab.failure.message));
-        let section = heading
-            + &code_block(&[&lab.failure.details[..], &[lab.consequence()]].concat(), "text");
-        if page.len() + section.len() + FOOTER_BYTES > max_bytes {
-            left_out += 1;
-        } else {
-            page += &section;
-        }
-    }
-    for (suite, test) in report.tests_in_failure_order() {
-        if test.verdict != TestVerdict::NotImplemented && !test.is_unbuilt() {
-            for (i, failure) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
-                let section = self::render_failure(suite, test, failure, i + 1);
-                if page.len() + section.len() + FOOTER_BYTES > max_bytes {
-                    left_out += 1;
-                } else {
-                    page += &section;
-                }
+    let mut omitted = Vec::new();
+    for (sections, noun) in
+        [(failure_sections(report), "failure"), (warning_sections(&warnings), "warning")]
+    {
+        let mut left_out = 0;
+        for section in sections {
+            if page.len() + section.len() + FOOTER_BYTES > max_bytes {
+                left_out += 1;
+            } else {
+                page += &section;
             }
         }
+        omitted.extend((left_out > 0).then(|| plural(left_out, noun)));
     }
-    if left_out > 0 {
-        let _ =
-            write!(page, "\n{} omitted to keep this page short.\n", plural(left_out, "failure"));
+    if !omitted.is_empty() {
+        let _ = write!(page, "\n{} omitted to keep this page short.\n", omitted.join(" and "));
     }
     page
 }
 
-/// Number of bytes that are reserved for the final line about omitted failures.
+/// Number of bytes that are reserved for the final line about omitted failures and warnings.
 const FOOTER_BYTES: usize = 80;
 
-fn heading(report: &Report) -> String {
+/// Returns one section for each lab that does not build, for each place that is not implemented,
+/// and for each failure.
+fn failure_sections(report: &Report) -> Vec<String> {
+    let mut sections = Vec::new();
+    for lab in report.unbuilt() {
+        let heading = format!("\n#### {}\n\n", code_span(&lab.failure.message));
+        let lines = [&lab.failure.details[..], &[lab.consequence()]].concat();
+        sections.push(heading + &code_block(&lines, "text"));
+    }
+    for code in unwritten::collect_unimplemented(report) {
+        let heading = format!(
+            "\n#### {} not implemented yet\n\n",
+            verdict_symbol(TestVerdict::NotImplemented)
+        );
+        sections.push(heading + &code_block(&[code.describe(), code.describe_tests()], "text"));
+    }
+    for (suite, test) in report.tests_in_failure_order() {
+        if test.verdict == TestVerdict::NotImplemented || test.is_unbuilt() {
+            continue;
+        }
+        if test.failures.is_empty() && !test.caveats().is_empty() {
+            sections.push(test_heading(test));
+        }
+        let failures = test.failures.iter().take(MAX_FAILURES_SHOWN).zip(1..);
+        sections
+            .extend(failures.map(|(failure, number)| render_failure(suite, test, failure, number)));
+    }
+    sections
+}
+
+fn warning_sections(warnings: &[CiWarning<'_>]) -> Vec<String> {
+    let render_warning = |warning: &CiWarning<'_>| {
+        let mut text = format!("\n#### ⚠️ {}\n\n", code_span(&warning.title));
+        // A code span is wrapped to the page's width, but a code block is not.
+        let _ = write!(text, "{}\n\n", code_span(&warning.text));
+        if warning.replay.is_some() {
+            text += &code_block(warning.replay.as_slice(), "console");
+        }
+        text
+    };
+    warnings.iter().map(render_warning).collect()
+}
+
+fn heading(report: &Report, warning_count: usize) -> String {
     let mut verdicts: Vec<String> = report
         .totals
         .verdicts()
@@ -86,6 +121,9 @@ fn heading(report: &Report) -> String {
     }
     let session_failures = plain_text::describe_session_failures(report).into_iter();
     verdicts.extend(session_failures.map(|(name, _)| format!("❌ {}", escape_markdown(&name))));
+    if warning_count > 0 {
+        verdicts.push(format!("⚠️ {}", plural(warning_count as u64, "warning")));
+    }
     let name = code_span(&report.submission.name);
     let mut text = format!("## {name}: {}\n\n", verdicts.join(", "));
     // The result is ignored, because writing to a `String` cannot fail.
@@ -99,7 +137,7 @@ fn heading(report: &Report) -> String {
     for (name, message) in plain_text::describe_overruns(report) {
         let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
     }
-    for remark in report.remarks().map(|remark| remark.text) {
+    for remark in report.ci_notes() {
         let _ = write!(text, "\nNote: {}\n", code_span(&remark));
     }
     text
@@ -159,7 +197,7 @@ pub(crate) fn render_test(suite: &SuiteReport, test: &TestReport) -> String {
     for (i, group) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
         text += &render_failure(suite, test, group, i + 1);
     }
-    for warning in &test.warnings {
+    for warning in test.allowed_warnings() {
         let runs = plural(warning.runs, "run");
         let _ = write!(text, "\nWarning (in {runs}): {}\n", code_span(&warning.message));
         if let Some(replay) = &warning.replay {
@@ -172,17 +210,22 @@ pub(crate) fn render_test(suite: &SuiteReport, test: &TestReport) -> String {
     text
 }
 
+/// Renders the verdict and the description of `test`, and the caveats on the verdict.
+fn test_heading(test: &TestReport) -> String {
+    let mut text = format!("\n#### {}: {}\n", code_span(&test.id), test.words());
+    for paragraph in [test.description.clone()].into_iter().chain(test.caveats()) {
+        let _ = write!(text, "\n{}\n", escape_markdown(&paragraph));
+    }
+    text
+}
+
 fn render_failure(
     suite: &SuiteReport,
     test: &TestReport,
     failure: &FailureGroup,
     number: usize,
 ) -> String {
-    let mut text = String::new();
-    if number == 1 {
-        let _ = write!(text, "\n#### {}: {}\n", code_span(&test.id), test.verdict);
-        let _ = write!(text, "\n{}\n", escape_markdown(&test.description));
-    }
+    let mut text = if number == 1 { test_heading(test) } else { String::new() };
     let frequency = match (suite.evidence, failure.runs) {
         _ if test.is_unbuilt() => String::new(),
         (Evidence::Sources, _) => String::new(),
@@ -204,7 +247,9 @@ fn render_failure(
     text += &code_block(&lines, "text");
     if let Some(replay) = plain_text::replay_command(suite, failure) {
         let log_command = crate::views::narrowed_log_command(failure, &replay);
-        let commands: Vec<String> = [replay].into_iter().chain(log_command).collect();
+        let shrink_command = crate::replay::shrink_command(&replay);
+        let commands: Vec<String> =
+            [replay].into_iter().chain(shrink_command).chain(log_command).collect();
         text += &code_block(&commands, "console");
     }
     text

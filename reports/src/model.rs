@@ -122,6 +122,13 @@ impl Report {
         self.suites.iter().flat_map(|suite| &suite.tests)
     }
 
+    /// Returns the suites that are slow although no run failed. A failed run often waits for a
+    /// timeout, so its time says little about the speed.
+    pub(crate) fn slow_suites(&self) -> impl Iterator<Item = &SuiteReport> {
+        let has_passed = |suite: &SuiteReport| suite.tests.iter().all(|test| test.failed == 0);
+        self.suites.iter().filter(move |suite| suite.slow && has_passed(suite))
+    }
+
     /// Updates the log and timeline paths in the report after the files have been moved to
     /// `folder`.
     pub fn move_logs(&mut self, folder: &Path) {

@@ -1,7 +1,7 @@
 //! Describes test results in plain text, for readers on course platforms and in CI. The text
 //! contains no markup and no control characters.
 
-use protocol::cut;
+use protocol::{Clock, cut};
 
 use crate::model::{Evidence, FailureGroup, IterationReport, Report, SuiteReport, TestReport};
 use crate::replay;
@@ -32,7 +32,14 @@ pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: u
         lines.push(String::new());
         lines.push("This test also had other failures, which are not shown here.".to_owned());
     }
-    for warning in &test.warnings {
+    lines.extend(warning_lines(test));
+    sanitize_and_truncate(&lines.join("\n"), max_chars)
+}
+
+/// Returns the lines for the warnings of `test`, and for the properties that were not checked.
+pub(crate) fn warning_lines(test: &TestReport) -> Vec<String> {
+    let mut lines = Vec::new();
+    for warning in test.allowed_warnings() {
         let runs = plural(warning.runs, "run");
         lines.push(format!("warning: {} (in {runs})", warning.message));
         lines.extend(
@@ -40,7 +47,19 @@ pub(crate) fn describe_test(suite: &SuiteReport, test: &TestReport, max_chars: u
         );
     }
     lines.extend(unobserved_line(test));
-    sanitize_and_truncate(&lines.join("\n"), max_chars)
+    lines
+}
+
+/// Compares the duration of a slow suite with its expected duration. Returns `None` if the duration
+/// is unknown.
+pub(crate) fn describe_slow_suite(suite: &SuiteReport, clock: Clock) -> Option<String> {
+    let kind = if clock == Clock::Sim { " of simulated time" } else { "" };
+    Some(format!(
+        "suite {} is slow: running all its tests once takes {}{kind}, but should take at most {}",
+        suite.id,
+        duration(suite.iteration_s?),
+        duration(suite.budget_s)
+    ))
 }
 
 /// Returns the "not checked" line, which names the properties that could not be observed in `test`

@@ -25,6 +25,9 @@ pub const COMMAND: &str = "grader";
 /// replay command.
 pub const WAS: &str = "--was";
 
+/// The option of a replay command whose run fails if it has a warning. The option has no value.
+pub const DENY_WARNINGS: &str = "--deny-warnings";
+
 /// Relative path of the course's settings file in the starter code. The path is the same in every
 /// student's folder.
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
@@ -138,9 +141,10 @@ pub(crate) fn change_mark(line: &mut String, change: impl FnOnce(Mark) -> Mark) 
 }
 
 /// Converts the replay command `line` into the `explore` command that shrinks the same failure.
-/// Returns `None` unless the test is a `drawn-scenarios` test on the simulated clock.
+/// Returns `None` unless the test is a `drawn-scenarios` test on the simulated clock. Also returns
+/// `None` if warnings are denied, because `grader explore` does not shrink a run with a warning.
 pub(crate) fn shrink_command(line: &str) -> Option<String> {
-    let words = words(line)?;
+    let words = words(line).filter(|words| words.iter().all(|word| word != DENY_WARNINGS))?;
     let ([command, _], options) = words.split_first_chunk()?;
     let options = options.as_chunks::<2>().0;
     let value = |name| options.iter().find(|[option, _]| option == name)?[1].to_str();

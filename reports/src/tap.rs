@@ -1,5 +1,5 @@
 //! Renders the report in the Test Anything Protocol (TAP). Each test gets one line, and a failed
-//! test is followed by a YAML block with details.
+//! test is followed by a YAML block with details. Warnings and notes are comments.
 //!
 //! The output uses TAP version 13, because `prove` rejects version 14 and parsers of version 14
 //! accept version 13.
@@ -28,8 +28,12 @@ pub fn render(report: &Report) -> String {
     let tests = report.tests().count();
     let mut tap = format!("TAP version 13\n1..{}\n", tests + session_failures.len());
     let _ = writeln!(tap, "# {}, seed {}", sanitize_line(&report.submission.name), report.seed);
-    if let Some(line) = report.unobserved() {
-        let _ = writeln!(tap, "# {}", sanitize_line(&line));
+    for warning in report.ci_warnings() {
+        let text = plain_text::sanitize_and_truncate(&warning.lines().join("\n"), MAX_TEXT_CHARS);
+        let _ = writeln!(tap, "# warning: {}", text.replace('\n', "\n#   "));
+    }
+    for note in report.ci_notes() {
+        let _ = writeln!(tap, "# note: {note}");
     }
     let all_tests = report.suites.iter();
     let all_tests = all_tests.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));

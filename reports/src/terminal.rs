@@ -20,6 +20,7 @@ mod warnings;
 use protocol::Clock;
 
 use crate::model::{Report, SuiteReport, TestReport, Totals};
+use crate::plain_text::describe_slow_suite;
 use crate::sandbox::Sandbox;
 use crate::score;
 use crate::table::Table;
@@ -210,15 +211,10 @@ fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
 
 /// Appends a warning that compares the duration of a slow suite with its expected duration.
 fn slow_suite_warning(page: &mut Page, suite: &SuiteReport, clock: Clock) {
-    let Some(iteration_s) = suite.iteration_s else { return };
-    page.blank_line();
-    let kind = if clock == Clock::Sim { " of simulated time" } else { "" };
-    let (id, actual, budget) = (&suite.id, duration(iteration_s), duration(suite.budget_s));
-    let slow = format!(
-        "suite {id} is slow: running all its tests once takes {actual}{kind}, but should take at \
-         most {budget}"
-    );
-    page.styled(TextStyle::Doubtful, &slow);
+    if let Some(text) = describe_slow_suite(suite, clock) {
+        page.blank_line();
+        page.styled(TextStyle::Doubtful, &text);
+    }
 }
 
 /// Appends one line that lists the suites whose interface the submission does not implement.

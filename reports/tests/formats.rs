@@ -39,6 +39,11 @@ fn with_untrusted_text(mut report: Report, text: &str) -> Report {
     text.clone_into(&mut report.submission.name);
     report.notes.push(crate::fixtures::raw_note(text));
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
+        for warning in &mut test.warnings {
+            text.clone_into(&mut warning.message);
+            warning.kind = Some(protocol::WarningKind::Location(text.to_owned()));
+            warning.replay = Some(format!("grader {text}"));
+        }
         for failure in &mut test.failures {
             text.clone_into(&mut failure.message);
             failure.location = Some(text.to_owned());
@@ -87,7 +92,11 @@ fn report_formats_do_not_show_an_unfinished_test_as_passed() {
     assert!(page.contains("❔ 1 not run") && page.contains("❔ not run | 0 of 0"), "{page}");
     assert!(csv::render(&report).contains(",not run,"));
     let lines = github::annotations(&report, Path::new(""));
-    assert_eq!(lines, "::warning title=not run::1 test had no finished run.\n");
+    assert_eq!(
+        lines,
+        "::error title=incomplete result::Some planned runs have no result, or their result is \
+         disputed.\n::warning title=not run::1 test had no finished run.\n"
+    );
 }
 
 #[test]
@@ -141,7 +150,9 @@ mod of_junit {
             let junit = render_and_parse(&report, junit::Flaky::Fails);
             let session = junit.test_suites.iter().find(|suite| suite.name.as_str() == "session");
             let session_failures = session.map_or(0, |suite| suite.failures);
-            assert_eq!(junit.tests, report.tests().count() + session_failures);
+            let warnings = junit.test_suites.iter().find(|suite| suite.name.as_str() == "warnings");
+            let warnings = warnings.map_or(0, |suite| suite.test_cases.len());
+            assert_eq!(junit.tests, report.tests().count() + session_failures + warnings);
             let totals = &report.totals;
             let not_passed = report.tests().filter(|test| !test.is_passed()).count();
             let failed = junit.failures + junit.errors;

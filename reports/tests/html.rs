@@ -289,7 +289,8 @@ fn html_report_shows_each_failure_of_a_flaky_test_once() {
     let many = |text: &str| words.matches(text).count();
     assert_eq!(many("index out of bounds: the len is 5 but the index is 6"), 1);
     assert_eq!(many("50 of 50 runs passed, 1 warning"), 1);
-    assert_eq!(many("1 test produced warnings. Warnings do not change a test's verdict."), 1);
+    let note = "1 test produced warnings. A warning fails a test only if warnings are denied.";
+    assert_eq!(many(note), 1);
     assert_eq!(many("10 lab threads were still running at the end"), 0);
     assert_eq!(many("0 lab threads were still running at the end (in 10 runs)"), 1);
 }

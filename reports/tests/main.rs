@@ -3,6 +3,7 @@
 
 mod audit;
 mod audits;
+mod ci_warnings;
 mod class;
 mod classes;
 mod compare;

@@ -66,6 +66,10 @@ pub struct Request {
     /// `None` for a normal run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probe: Option<Probe>,
+    /// Whether a warning about the submission fails the run. The crate `runner` applies this rule
+    /// to the finished run, so the field is not sent to the harness.
+    #[serde(skip)]
+    pub denies_warnings: bool,
 }
 
 impl Request {

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Failure, FailureKey};
+
 /// A problem that does not fail the run. Any text converts into a warning without a kind.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Warning {
@@ -28,6 +30,9 @@ pub enum WarningKind {
     /// No thread reached the source line at which the scenario wanted to stall threads. This is a
     /// mistake in the scenario, and not in the submission.
     UnreachedStall,
+    /// The machine, the clock or the toolkit has limited the run. The value names the affected
+    /// feature, such as `clock drift`. This is not a mistake in the submission.
+    Environment(String),
 }
 
 impl Warning {
@@ -39,6 +44,11 @@ impl Warning {
     /// Creates a warning about the code at the source location `location`.
     pub fn at(location: impl Into<String>, message: impl Into<String>) -> Self {
         Self::new(WarningKind::Location(location.into()), message)
+    }
+
+    /// Creates a warning that the machine, the clock or the toolkit has limited `feature`.
+    pub fn about_environment(feature: &str, message: impl Into<String>) -> Self {
+        Self::new(WarningKind::Environment(feature.to_owned()), message)
     }
 
     /// Returns the source location that the warning is about, if any.
@@ -54,14 +64,33 @@ impl Warning {
     pub fn is_about_scenario(&self) -> bool {
         self.kind == Some(WarningKind::UnreachedStall)
     }
+
+    /// Returns the failure that this warning causes if warnings are denied. Returns `None` if the
+    /// warning is not about the submission.
+    pub fn to_failure(&self) -> Option<Failure> {
+        let key = match &self.kind {
+            Some(WarningKind::UnreachedStall | WarningKind::Environment(_)) => return None,
+            Some(kind) => FailureKey::default().with(kind),
+            None => FailureKey::from_text(&self.message),
+        };
+        Some(Failure {
+            key,
+            location: self.location().map(str::to_owned),
+            details: vec!["the run failed only because warnings are denied".to_owned()],
+            ..Failure::check(format!("warning: {self}"))
+        })
+    }
 }
 
 #[cfg(feature = "judge")]
 impl WarningKind {
-    /// Returns the property or the location that this kind names.
+    /// Returns the property, the location or the feature that this kind names.
     pub(crate) fn subject_mut(&mut self) -> Option<&mut String> {
         match self {
-            Self::Departure(text) | Self::Violation(text) | Self::Location(text) => Some(text),
+            Self::Departure(text)
+            | Self::Violation(text)
+            | Self::Location(text)
+            | Self::Environment(text) => Some(text),
             Self::UnreachedStall => None,
         }
     }
@@ -124,6 +153,15 @@ mod tests {
 
     use super::*;
     use crate::{Record, Request};
+
+    #[test]
+    fn only_a_warning_about_the_submission_can_become_a_failure() {
+        let failure = Warning::at("src/a.rs:7:9", "busy").to_failure().unwrap();
+        assert_eq!(failure.message, "warning: busy");
+        assert_eq!(failure.location.as_deref(), Some("src/a.rs:7:9"));
+        assert_eq!(Warning::about_environment("clock drift", "skipped").to_failure(), None);
+        assert_eq!(Warning::new(WarningKind::UnreachedStall, "no stall").to_failure(), None);
+    }
 
     #[test]
     fn record_stores_its_warnings_as_strings_and_their_kinds_in_an_optional_field() {

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::thread;
 
 use confine::Job;
-use protocol::{Failure, FailureKind, Request};
+use protocol::{Failure, FailureKind, Request, Warning};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fs::{CWD, FileType, Mode, OFlags};
 
@@ -121,7 +121,7 @@ fn report_observer_panic(panic: &(dyn Any + Send), is_strict: bool) -> Amendment
         if is_strict && result.passed() {
             result.ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
         } else if let Some(record) = &mut result.record {
-            record.warnings.push(message.into());
+            record.warnings.push(Warning::about_environment("checkers", message));
         }
     })
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use protocol::mark::Mark;
-use protocol::{Cause, Clock, Failure, Record};
+use protocol::{Cause, Clock, Failure, Record, Warning};
 
 use crate::{Evidence, Log};
 
@@ -75,6 +75,18 @@ impl RunResult {
     /// Returns whether the run passed.
     pub fn passed(&self) -> bool {
         self.ending == Ending::Passed
+    }
+
+    /// Turns a pass into a failure if the run has a warning about the submission.
+    pub(crate) fn deny_warnings(&mut self) {
+        // The warning of a second attempt is about the simulation. Such a run is no pass anyway.
+        let record = self.record.iter().filter(|record| !record.is_replacement);
+        let mut warnings = record.flat_map(|record| &record.warnings);
+        if self.passed()
+            && let Some(failure) = warnings.find_map(Warning::to_failure)
+        {
+            self.ending = Ending::Failed(failure);
+        }
     }
 
     /// Returns whether the run is scored as passed. See [`Record::keeps_points`].

@@ -75,7 +75,7 @@ pub struct Grading<'a> {
     /// Callback that decides from the results so far whether the session can stop early. If it is
     /// `None`, there is no such check.
     pub early_stop_check: Option<StopCondition<'a>>,
-    /// Whether a run that passes with a warning is treated as failed.
+    /// Whether warnings fail a run even if the plan allows them.
     pub warnings_fail: bool,
     /// The rule for flaky tests, if the result is used for a grade. In that case, a failing seed is
     /// run again before it costs points, and no test is skipped while it can still earn points.
@@ -118,7 +118,7 @@ impl<'a> Grading<'a> {
         Ok(Self {
             plan,
             source,
-            origin: RunOrigin::new(source, harness, base),
+            origin: RunOrigin::new(source, harness, base).with_rules(&plan.environment.limits),
             harness,
             suites,
             deadline: None,
@@ -158,13 +158,17 @@ impl<'a> Grading<'a> {
     /// Returns the plan of the whole session, which covers the runs of all shards.
     pub fn plan_for_all_shards(&self, base: &BaseConfig) -> Result<part::Plan> {
         let ids = self.suites.iter().flat_map(|suite| &suite.tests).map(|test| &test.id);
+        let mut made_with = crate::build::run_inputs(self.harness, self.source);
+        if self.plan.environment.limits.denies_warnings {
+            made_with.insert("deny-warnings".to_owned(), true.to_string());
+        }
         Ok(part::Plan {
             hidden: ids.filter(|id| base.hidden_tests.is_match(id)).cloned().collect(),
             settings: Some(crate::build::settings_hash(&base.settings)?.unwrap_or_default()),
             suites: self.suites.clone(),
             count: self.plan.count,
             has_only_selected_suites: true,
-            made_with: crate::build::run_inputs(self.harness, self.source),
+            made_with,
         })
     }
 
@@ -221,6 +225,7 @@ impl<'a> Grading<'a> {
             count: plan.count,
             jobs: plan.jobs,
             fail_fast: plan.fail_fast,
+            denies_warnings: self.warnings_fail || plan.environment.limits.denies_warnings,
             seed: plan.seed,
             shard: plan.shard,
             policy: plan.environment.policy,
@@ -346,7 +351,8 @@ impl<'a> Grading<'a> {
         reporter.on_event(&Event::Ended);
         let exploration_cancelled = self.exploration_limit().is_some_and(|limit| {
             let search = graded::search_for_session(limit, self.plan.seed, self.source);
-            let workers = ExploreWorkers::new(self.harness, session.jobs, holder);
+            let mut workers = ExploreWorkers::new(self.harness, session.jobs, holder);
+            workers.denies_warnings = session.denies_warnings;
             deadline::run_with_deadline(self.deadline, cancel, || {
                 !try_to_explore(&search, &workers, self.progress, cancel, &mut collector)
             })
@@ -377,7 +383,6 @@ impl<'a> Grading<'a> {
         let aggregate = empty_aggregate(self.suites.clone(), session);
         let mut collector =
             Collector::new(aggregate, logs, &self.origin, interim, session.tests.len());
-        collector.warnings_fail = self.warnings_fail;
         collector.part_file = self.part;
         collector.forecast = (self.deadline.zip(self.delay_meter)).map(|(deadline, meter)| {
             Forecast::new(session, self.exploration_limit(), deadline, meter)

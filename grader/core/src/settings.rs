@@ -113,6 +113,8 @@ pub struct Settings {
     /// See `--no-tests`.
     #[serde(deserialize_with = "word")]
     pub no_tests: Option<NoTests>,
+    /// See `--deny-warnings`. In a course's file, this key also makes warnings cost points.
+    pub deny_warnings: Option<bool>,
     /// See `--suite-time-limit`.
     pub suite_time_limit: Option<Seconds>,
     /// See `--session-time`.

@@ -46,6 +46,7 @@ mod student;
 mod style;
 mod toolkit;
 mod usage;
+mod warnings;
 mod watch;
 
 use std::fs::{self, File};

@@ -59,7 +59,7 @@ pub(super) fn notes(report: &Report) -> Vec<Remark> {
         add(
             false,
             format!(
-                "{} produced warnings. Warnings do not change a test's verdict.",
+                "{} produced warnings. A warning fails a test only if warnings are denied.",
                 plural(warned_tests as u64, "test")
             ),
         );

@@ -128,7 +128,8 @@ pub struct TestReport {
     #[serde(default)]
     #[cfg_attr(test, schemars(!default, length(max = crate::properties::PROPERTY_CAP)))]
     pub properties: Vec<PropertyReport>,
-    /// The distinct warnings from the test's runs, most frequent first. Warnings are not failures.
+    /// The distinct warnings from the test's runs, most frequent first. A warning fails its run
+    /// only with `--deny-warnings`, and is then also listed in `failures`.
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP)))]
     pub warnings: Vec<Warning>,
     /// Seed of the first run that produced a warning.

@@ -47,6 +47,9 @@ pub(crate) enum WarningKind {
     Location(String),
     /// No thread reached the source line at which the scenario wanted to stall threads.
     UnreachedStall,
+    /// The machine, the clock or the toolkit has limited the run. The value names the affected
+    /// feature. Such a warning never fails a run.
+    Environment(String),
 }
 
 /// The scheduling policy, which decides which thread runs next on the simulated clock.

@@ -16,7 +16,7 @@ use super::{
     tests_with_runs, unwritten, warnings,
 };
 use super::{slow_suite_warning, verdicts_line};
-use crate::model::{Report, SuiteReport};
+use crate::model::Report;
 use crate::remarks::{Note, Subject};
 use crate::units::percent;
 use crate::verdict::TestVerdict;
@@ -90,9 +90,7 @@ impl<'a> Summary<'a> {
         let Self { report, layout, .. } = *self;
         if !self.has_stopped && !layout.is_quiet {
             tables::print_test_lines(page, report);
-            // A failed run often waits for a timeout, so its time says little about the speed.
-            let has_passed = |suite: &SuiteReport| suite.tests.iter().all(|test| test.failed == 0);
-            for suite in report.suites.iter().filter(|suite| suite.slow && has_passed(suite)) {
+            for suite in report.slow_suites() {
                 slow_suite_warning(page, suite, suite.clock.unwrap_or(report.clock));
             }
         }

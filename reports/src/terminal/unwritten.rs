@@ -15,7 +15,7 @@ const MAX_LOCATIONS_SHOWN: usize = 10;
 const MAX_TESTS_LISTED: usize = 6;
 
 /// A location of unimplemented code that test runs reached.
-struct UnimplementedCode<'a> {
+pub(crate) struct UnimplementedCode<'a> {
     failure: &'a FailureGroup,
     /// IDs of the tests that were stopped by this unimplemented code.
     tests: Vec<&'a str>,
@@ -36,7 +36,8 @@ pub(super) fn print_unimplemented(page: &mut Page, report: &Report) {
     page.styled(TextStyle::Bold, "code that is not implemented yet, and the tests that need it:");
     for stub in stubs.iter().take(MAX_LOCATIONS_SHOWN) {
         page.blank_line();
-        print_location(page, stub);
+        page.wrapped(2, &stub.describe());
+        page.wrapped(4, &stub.describe_tests());
     }
     if let Some(more) = stubs.len().checked_sub(MAX_LOCATIONS_SHOWN).filter(|more| *more > 0) {
         page.blank_line();
@@ -44,7 +45,8 @@ pub(super) fn print_unimplemented(page: &mut Page, report: &Report) {
     }
 }
 
-fn collect_unimplemented(report: &Report) -> Vec<UnimplementedCode<'_>> {
+/// Returns each location of unimplemented code that the tests of `report` reached.
+pub(crate) fn collect_unimplemented(report: &Report) -> Vec<UnimplementedCode<'_>> {
     let mut stubs: Vec<UnimplementedCode<'_>> = Vec::new();
     for test in report.tests().filter(|test| hit_unimplemented_code(test)) {
         for failure in &test.failures {
@@ -61,14 +63,22 @@ fn collect_unimplemented(report: &Report) -> Vec<UnimplementedCode<'_>> {
     stubs
 }
 
-fn print_location(page: &mut Page, stub: &UnimplementedCode<'_>) {
-    let FailureGroup { message, location, .. } = stub.failure;
-    let location = location.as_deref().map_or_else(String::new, |location| plain(location) + ": ");
-    page.wrapped(2, &format!("{location}{message}"));
-    let listed_ids = stub.tests.iter().take(MAX_TESTS_LISTED).map(|id| plain(id));
-    let mut text = listed_ids.collect::<Vec<_>>().join(", ");
-    if let Some(more) = stub.tests.len().checked_sub(MAX_TESTS_LISTED).filter(|more| *more > 0) {
-        text = format!("{text}, and {more} more");
+impl UnimplementedCode<'_> {
+    /// Returns the location and the message of the placeholder.
+    pub(crate) fn describe(&self) -> String {
+        let FailureGroup { message, location, .. } = self.failure;
+        let location = location.as_deref().map_or_default(|location| plain(location) + ": ");
+        format!("{location}{message}")
     }
-    page.wrapped(4, &format!("{}: {text}", plural(stub.tests.len() as u64, "test")));
+
+    /// Returns the number and the first IDs of the tests that reached the placeholder.
+    pub(crate) fn describe_tests(&self) -> String {
+        let listed_ids = self.tests.iter().take(MAX_TESTS_LISTED).map(|id| plain(id));
+        let mut text = listed_ids.collect::<Vec<_>>().join(", ");
+        if let Some(more) = self.tests.len().checked_sub(MAX_TESTS_LISTED).filter(|more| *more > 0)
+        {
+            text = format!("{text}, and {more} more");
+        }
+        format!("{}: {text}", plural(self.tests.len() as u64, "test"))
+    }
 }

@@ -1,6 +1,7 @@
 //! Implements the faults of a server's machine, which are pauses and clock drift.
 
 use labrt::{Clock, machine, world};
+use protocol::Warning;
 
 use super::faults::Fault;
 use super::{Cluster, Hold, Messages, ServerId, Servers};
@@ -20,10 +21,11 @@ impl<S: Servers> Cluster<S> {
         machine::pause(&self.name(server));
         let mut holds = Vec::new();
         if world::clock() == Clock::Real {
-            world::note(
+            world::note(Warning::about_environment(
+                "pauses",
                 "on the real clock, the test cannot pause a server's threads. The server keeps \
                  running, and the test delays its messages instead",
-            );
+            ));
             for all in [Messages::requests(), Messages::replies()] {
                 holds.extend([self.hold(all.clone().from(server)), self.hold(all.to(server))]);
             }
@@ -79,9 +81,10 @@ impl<S: Servers> Cluster<S> {
             return;
         }
         if world::clock() == Clock::Real {
-            world::note(
+            world::note(Warning::about_environment(
+                "clock drift",
                 "the test skipped the clock drift, because drift is not possible on the real clock",
-            );
+            ));
         }
         machine::set_drift(&self.name(server), percent);
     }

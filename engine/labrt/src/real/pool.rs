@@ -145,7 +145,7 @@ pub(crate) fn spawn(world: Option<&'static RealWorld>, mut identity: ThreadIdent
             "the run reached the limit of {threads} live threads. New threads had to wait until an \
              older thread exited"
         );
-        world.add_note(note.into());
+        world.add_note(protocol::Warning::about_environment("threads", note));
     }
 }
 

@@ -160,19 +160,16 @@ impl EntryAuditor<'_> {
             &Source::Package(packaged.package.clone()),
             Needs::all(self.plan.run_environment.isolation),
         )?;
-        // Stop at the first warning, too. The reference solutions produce no warnings, so a warning
-        // reveals the bug just as a failure does.
         let seed = self.plan.seed;
-        let search = SearchConfig {
-            max_time: Some(time),
-            seed,
-            stop_on_warning: true,
-            ..SearchConfig::for_lab(packaged.lab)
-        };
+        let search =
+            SearchConfig { max_time: Some(time), seed, ..SearchConfig::for_lab(packaged.lab) };
         let shares = Shares::new(self.plan.jobs.total_shares());
         let jobs = self.plan.jobs;
         let holder = shares.join();
-        let workers = ExploreWorkers::new(&harness, jobs, &holder);
+        let mut workers = ExploreWorkers::new(&harness, jobs, &holder);
+        // The reference solutions produce no warnings, so a warning reveals the bug just as a
+        // failure does.
+        workers.denies_warnings = true;
         let interrupt = self.environment.interrupt;
         let findings = explore_runs(&search, &workers, interrupt.cancel(), &Progress::quiet());
         if interrupt.signal().is_some() {
@@ -188,7 +185,7 @@ impl EntryAuditor<'_> {
         let violations = findings.violations.into_values();
         let failed = violations
             .map(|violation| (violation.first_run, violation.first_failure.failure.full_message()));
-        let (found, message) = failed.chain(findings.first_warning).min().unzip();
+        let (found, message) = failed.min().unzip();
         let (runs, wall_s) = (findings.runs, findings.wall_time.as_secs_f64());
         Ok(Some(Explored { runs, wall_s, found, message }))
     }

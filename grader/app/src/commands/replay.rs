@@ -109,7 +109,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let views =
         if program.observer.is_some() { views.disable_if_trace_empty(&result)? } else { views };
 
-    let origin = RunOrigin::new(&source, &harness, &base);
+    let origin = RunOrigin::new(&source, &harness, &base).with_rules(&run_environment.limits);
     let line = replay_command(&origin, &planned, &args, &run_environment, isolation, result.mark());
     let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
     views.show(&title, &result, &with_switches(line.to_string()), |trace| {

@@ -191,6 +191,14 @@ pub struct WorldArgs {
     /// The options that set the limits of each run.
     #[command(flatten)]
     pub limits: LimitArgs,
+    /// Fail a run that has a warning about the submission
+    ///
+    /// Examples are a departure from Figure 2 of the Raft paper, and a thread that busy-waits. The
+    /// run counts like any other failed run, also if points are awarded. Notes about the machine or
+    /// about the whole session never fail a run.
+    #[arg(long, env = "GRADER_DENY_WARNINGS", hide_env_values = true)]
+    #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
+    pub deny_warnings: Option<bool>,
 }
 
 /// The options that select the tests and control how they are run.

@@ -54,13 +54,7 @@ pub(super) fn for_each_run(
         || found_enough.load(Ordering::Relaxed) || cancel.is_cancelled() || is_out_of_time();
     let next = || if should_stop() { None } else { guide.next_run(should_stop) };
     let observe = |run: u64, spec: &RunSpec, result: &RunResult| {
-        let has_warning = || {
-            result.record.as_ref().is_some_and(|record| {
-                record.warnings.iter().any(|warning| !warning.is_about_scenario())
-            })
-        };
-        let is_found = is_violation(result) || (search.stop_on_warning && has_warning());
-        if is_found && !search.keep_going {
+        if is_violation(result) && !search.keep_going {
             found_enough.store(true, Ordering::Relaxed);
         }
         guide.record_result(run, spec, result);

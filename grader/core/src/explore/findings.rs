@@ -34,8 +34,6 @@ pub struct Findings {
     /// numbers. The example is the run with the fewest events, and then the smallest seed. This
     /// keeps its replay command short and independent of sharding.
     pub warning_examples: BTreeMap<String, (RunSpec, Warning)>,
-    /// The number of the earliest run that produced a warning, and the first warning of that run.
-    pub first_warning: Option<(u64, String)>,
     /// The distinct violations. Failures with the same `Key` count as one violation. Each entry has
     /// the earliest failing run and the number of such runs.
     pub violations: BTreeMap<Key, Violation>,
@@ -120,8 +118,6 @@ impl Findings {
             self.commits += record.commits;
             self.warnings.add(run, &record.warnings);
             record.warnings.iter().for_each(|warning| self.update_warning_example(warning, &spec));
-            let first_warning = record.warnings.first().map(|warning| (run, warning.to_string()));
-            self.first_warning = self.first_warning.take().into_iter().chain(first_warning).min();
         }
         let failure = result.failure().cloned();
         if !failure.as_ref().is_some_and(is_undetermined) {

@@ -60,8 +60,6 @@ pub struct SearchConfig {
     pub policy: Option<Policy>,
     /// Whether the exploration continues after the first violation.
     pub keep_going: bool,
-    /// Whether a warning stops the exploration, as a violation does.
-    pub stop_on_warning: bool,
     /// The shard that selects which runs this process executes.
     pub shard: Shard,
 }
@@ -94,7 +92,6 @@ impl SearchConfig {
             scenario: None,
             policy: None,
             keep_going: false,
-            stop_on_warning: false,
             shard: Shard::default(),
         }
     }
@@ -233,7 +230,6 @@ impl ExplorePlan {
             scenario: None,
             policy: args.policy.or(policy),
             keep_going: args.keep_going,
-            stop_on_warning: false,
             shard: shard.unwrap_or_default(),
         };
         let default_json =

@@ -105,6 +105,8 @@ pub struct ExploreWorkers<'a> {
     contract_kinds: Vec<String>,
     /// Whether the scheduling policy affects a run. This is `false` for labs in Go.
     pub(super) has_policies: bool,
+    /// Whether a warning about the submission fails a run.
+    pub denies_warnings: bool,
     /// Number of runs to execute in parallel.
     pub(crate) jobs: Jobs,
     /// The handle through which the workers reserve their share of the machine's CPUs.
@@ -137,6 +139,7 @@ impl<'a> ExploreWorkers<'a> {
             allowance,
             contract_kinds,
             has_policies: player.is_none(),
+            denies_warnings: false,
             jobs,
             holder,
             usual_time: Mutex::default(),
@@ -246,6 +249,7 @@ where
         Request {
             policy: spec.policy,
             scenario: Some(spec.scenario.to_string()),
+            denies_warnings: self.workers.denies_warnings,
             ..Request::new(SCENARIO_TEST_ID, spec.seed, nonce)
         }
     }

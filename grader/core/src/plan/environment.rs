@@ -33,6 +33,8 @@ impl RunEnvironment {
     pub fn new(args: &WorldArgs, settings: &Settings) -> Self {
         let requested_isolation =
             args.isolation.isolation.or(settings.isolation).unwrap_or_default();
+        let mut limits = LimitRules::new(args.limits.0, settings);
+        limits.denies_warnings = args.deny_warnings.unwrap_or(limits.denies_warnings);
         Self {
             isolation: isolation::resolve(requested_isolation, false),
             requested_isolation,
@@ -40,7 +42,7 @@ impl RunEnvironment {
             clock: args.clock.or(settings.clock).unwrap_or(Clock::Sim),
             policy: args.policy.or(settings.policy).unwrap_or_default(),
             vlevel: args.vlevel.or(settings.vlevel).unwrap_or(0),
-            limits: LimitRules::new(args.limits.0, settings),
+            limits,
         }
     }
 

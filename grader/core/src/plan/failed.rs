@@ -85,6 +85,8 @@ pub(super) fn plan_rerun(
     args.batch.seed = args.batch.seed.or(Some(Seed(report.seed.0)));
     args.world.clock = args.world.clock.or(Some(report.clock));
     args.world.policy = args.world.policy.or(report.policy);
+    let denied_warnings = report.tests().any(TestReport::has_denied_warning);
+    args.world.deny_warnings = args.world.deny_warnings.or(denied_warnings.then_some(true));
     let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
     // Reuse the earlier session's `--isolation` value only if it was `full`. The value `none` is
     // not reused, because this session may award points. With one run of each test, `auto` can also

@@ -23,6 +23,8 @@ pub struct LimitRules {
     earlier_limits: BTreeMap<String, Limits>,
     /// Time limit for one iteration of a suite, or of a group of suites that are timed together.
     suite_time: Option<Seconds>,
+    /// Whether a warning about the submission fails a run.
+    pub denies_warnings: bool,
     /// Path of the settings file, for error messages. Empty if there is no settings file.
     file: PathBuf,
 }
@@ -43,6 +45,7 @@ impl fmt::Display for LimitRules {
         let budgets = self.suites.iter().filter_map(|(id, suite)| Some((id, suite.budget?)));
         parts.extend(budgets.map(|(id, budget)| format!("[suites.{id}] budget = {}", budget.0)));
         parts.extend(self.suite_time.map(|time| format!("suite-time-limit = {}", time.0)));
+        parts.extend(self.denies_warnings.then(|| "deny-warnings = true".to_owned()));
         f.write_str(&parts.join(", "))
     }
 }
@@ -58,6 +61,7 @@ impl LimitRules {
             tests: tests.collect(),
             earlier_limits: BTreeMap::new(),
             suite_time: None,
+            denies_warnings: settings.deny_warnings.unwrap_or(false),
             file: settings.file.as_ref().map_or_default(|file| file.path.clone()),
         }
     }

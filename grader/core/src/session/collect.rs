@@ -1,11 +1,11 @@
 //! Collects the results of runs for the report, and saves the logs that the report refers to.
 
+use protocol::FailureKind;
 use protocol::trace::stderr::PREFIX;
-use protocol::{Failure, FailureKind};
 use reports::groups::OUTPUT_LINES;
 use reports::part::Line;
 use reports::{Aggregate, RunEffect, RunOutcome, SourceCheck};
-use runner::{Ending, RunResult};
+use runner::RunResult;
 
 use super::Session;
 use super::forecast::Forecast;
@@ -22,8 +22,6 @@ pub struct Collector<'a> {
     pub(crate) aggregate: Aggregate,
     /// The folder in which the logs of failed runs are saved.
     pub(crate) logs: LogFolder,
-    /// Whether a run that passes with a warning is treated as failed.
-    pub(crate) warnings_fail: bool,
     /// The program and settings of the runs, which are needed to build replay commands.
     pub(crate) origin: &'a RunOrigin,
     /// Writes interim reports while the session is running.
@@ -56,16 +54,7 @@ impl<'a> Collector<'a> {
         test_count: usize,
     ) -> Self {
         let test_progress = vec![TestProgress::default(); test_count];
-        Self {
-            aggregate,
-            logs,
-            warnings_fail: false,
-            origin,
-            interim,
-            part_file: None,
-            forecast: None,
-            test_progress,
-        }
+        Self { aggregate, logs, origin, interim, part_file: None, forecast: None, test_progress }
     }
 
     /// Writes an interim report if one is due.
@@ -90,8 +79,7 @@ impl<'a> Collector<'a> {
         self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
         let seed = session.run_seed(job);
-        let warning_failure = self.warnings_fail.then(|| warning_as_failure(result)).flatten();
-        let mut failure = result.failure().cloned().or(warning_failure);
+        let mut failure = result.failure().cloned();
         if let Some(failure) = failure.as_mut().filter(|_| !result.pages.is_empty()) {
             failure.details.push(
                 "the course's test code also generated an HTML page, which is saved next to the \
@@ -99,7 +87,7 @@ impl<'a> Collector<'a> {
                     .to_owned(),
             );
         }
-        let failed = result.ending != Ending::Passed || failure.is_some();
+        let failed = !result.passed();
         let has_violation = result
             .record
             .iter()
@@ -199,18 +187,6 @@ impl<'a> Collector<'a> {
 /// Returns whether the run passed only in a second attempt, after its simulated attempt did not.
 fn is_replaced(result: &RunResult) -> bool {
     result.passed() && result.record.as_ref().is_some_and(|record| record.is_replacement)
-}
-
-/// Converts the first warning of a passed run into a failure. Returns `None` if the run did not
-/// pass or has no warning.
-fn warning_as_failure(result: &RunResult) -> Option<Failure> {
-    let record = result.record.as_ref().filter(|_| result.ending == Ending::Passed)?;
-    let warning = record.warnings.first()?;
-    let key = match &warning.kind {
-        Some(kind) => protocol::FailureKey::default().with(kind),
-        None => protocol::FailureKey::from_text(&warning.message),
-    };
-    Some(Failure { key, ..Failure::new(FailureKind::Check, format!("warning: {warning}")) })
 }
 
 /// After a crash in a Go lab, the judge prints this heading and then repeats the test's last

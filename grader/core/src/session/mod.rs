@@ -80,6 +80,8 @@ pub struct Session {
     pub jobs: Jobs,
     /// Whether the session stops at the first failure.
     pub fail_fast: bool,
+    /// Whether a warning about the submission fails a run.
+    pub(crate) denies_warnings: bool,
     /// The base seed from which the seed of each run is derived.
     pub seed: u64,
     /// The shard, which determines the subset of the runs that this process executes.
@@ -275,6 +277,7 @@ impl Session {
             policy: self.policy,
             vlevel: self.vlevel,
             limits: test.limit_overrides,
+            denies_warnings: self.denies_warnings,
             ..Request::new(&test.id, self.run_seed(job), nonce)
         }
     }

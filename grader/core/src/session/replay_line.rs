@@ -23,6 +23,7 @@ use scenario::Scenario;
 use crate::build::{Harness, backends};
 use crate::files::absolute;
 use crate::plan::BaseConfig;
+use crate::plan::limits::LimitRules;
 use crate::plan::submission::Source;
 
 /// The program and settings that are shared by all runs of a session.
@@ -41,6 +42,8 @@ pub struct RunOrigin {
     is_portable: bool,
     /// Whether the sandbox was turned off.
     is_sandbox_off: bool,
+    /// Whether a warning about the submission fails a run.
+    denies_warnings: bool,
     /// The start date of the simulated clock, if that clock has a date.
     date: Option<StartDate>,
     /// Whether each server runs in a separate process during `grader explore`. `None` if the
@@ -59,11 +62,18 @@ impl RunOrigin {
             config: config.map(Path::to_owned),
             is_portable: base.has_remote_readers,
             is_sandbox_off: base.sandbox.mode() == Mode::Off,
+            denies_warnings: false,
             date: source.has_date().then_some(base.start_date),
             exploration_isolation: harness
                 .isolation
                 .map(|isolation| isolation.for_run(false, Clock::Sim)),
         }
+    }
+
+    /// Returns the origin of runs that treat warnings as `rules` specifies.
+    #[must_use]
+    pub fn with_rules(self, rules: &LimitRules) -> Self {
+        Self { denies_warnings: rules.denies_warnings, ..self }
     }
 
     /// Returns the first words of a command line: the program name, `subcommand`, and the options
@@ -174,7 +184,7 @@ impl ReplayLine<'_> {
         words
     }
 
-    /// Returns the options that all runs of the test share: clock, policy, limits and sandbox mode.
+    /// Returns the options that all runs of the test share, such as the clock and the limits.
     fn shared_options(&self) -> Vec<OsString> {
         let mut words = Vec::new();
         let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
@@ -189,6 +199,9 @@ impl ReplayLine<'_> {
         }
         if self.origin.is_sandbox_off {
             option("--sandbox", Mode::Off.to_string());
+        }
+        if self.origin.denies_warnings {
+            words.push(replay::DENY_WARNINGS.into());
         }
         words
     }
@@ -233,6 +246,7 @@ mod tests {
             config: None,
             is_portable: false,
             is_sandbox_off: false,
+            denies_warnings: false,
             exploration_isolation: None,
             date: None,
         }
@@ -266,6 +280,7 @@ mod tests {
             toolkit: Some("/opt/the toolkit".into()),
             config: Some("/course/grader.toml".into()),
             is_sandbox_off: true,
+            denies_warnings: true,
             ..origin(Source::Package(package))
         };
         let mut limits = Limits::default();
@@ -287,6 +302,7 @@ mod tests {
         assert_eq!((args.world.clock, args.world.policy), (None, Some(policy)));
         assert_eq!(args.was, "3fa91c".parse().ok());
         assert_eq!(args.world.limits.0, limits);
+        assert_eq!(args.world.deny_warnings, Some(true));
     }
 
     #[test]

@@ -247,13 +247,13 @@ fn add_note_on_unchecked_tests(report: &mut Report) {
 /// Returns whether real-clock runs may overrule the simulated result of `test`.
 ///
 /// This requires that the test has not failed on the real clock. It also requires that the checkers
-/// found no violation, because the checkers do not observe real-clock runs.
+/// found no violation and no denied warning, because the checkers do not observe real-clock runs.
 fn can_be_overruled(test: &TestReport) -> bool {
     let mut failures = test.failures.iter();
     let has_violation = test.properties.iter().any(|property| property.violated > 0)
         || failures
             .any(|failure| failure.property.is_some() || failure.kind == FailureKind::Safety);
-    !has_violation && test.real_clock_failures == 0
+    !has_violation && !test.has_denied_warning() && test.real_clock_failures == 0
 }
 
 /// Returns whether at least half of the runs of `test` failed.

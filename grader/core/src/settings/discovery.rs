@@ -127,6 +127,7 @@ impl Settings {
             clock: personal.clock.or(self.clock),
             policy: personal.policy.or(self.policy),
             isolation: personal.isolation.or(self.isolation),
+            deny_warnings: personal.deny_warnings.or(self.deny_warnings),
             vlevel: personal.vlevel.or(self.vlevel),
             progress: personal.progress.or(self.progress),
             color: personal.color.or(self.color),
@@ -200,6 +201,7 @@ fn read_starter_copy(file: &Path, may_add_code: bool) -> Result<Settings> {
         suite_time_limit,
         clock: copy.clock,
         policy: copy.policy,
+        deny_warnings: copy.deny_warnings,
         go: super::GoSettings { toolchain: None, tests: None, ..copy.go },
         file: copy.file,
         ..Settings::default()

@@ -31,6 +31,7 @@ const ALLOWED_KEYS: &[&str] = &[
     "seed",
     "clock",
     "policy",
+    "deny-warnings",
     "vlevel",
     "progress",
     "color",

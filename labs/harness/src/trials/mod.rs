@@ -317,14 +317,9 @@ impl Session<'_> {
             };
             match &result.ending {
                 Ending::Passed => {
-                    if let Some(warnings) = report::format_warnings(&result) {
-                        if settings.warnings == WarningPolicy::Deny {
-                            return Ok(to_failed(&warnings));
-                        }
-                        if !has_warned {
-                            eprintln!("{id}: {warnings}");
-                            has_warned = true;
-                        }
+                    if !has_warned && let Some(warnings) = report::format_warnings(&result) {
+                        eprintln!("{id}: {warnings}");
+                        has_warned = true;
                     }
                     last_figures = result.record.as_ref().map(Record::figures);
                     seconds.push(result.record.as_ref().map_or(0.0, |record| record.virtual_s));
@@ -373,7 +368,13 @@ impl Session<'_> {
         let listed = runner.listed;
         let run = || {
             let request = Request::new(&listed.test.id, seed, runner::secret::nonce()?);
-            let request = Request { clock, policy, vlevel: vlevel.unwrap_or(0), ..request };
+            let request = Request {
+                clock,
+                policy,
+                vlevel: vlevel.unwrap_or(0),
+                denies_warnings: settings.warnings == WarningPolicy::Deny,
+                ..request
+            };
             judge::run(runner, request, isolation)
         };
         let machine = Shares::of_machine();

@@ -9,7 +9,7 @@ use protocol::{Clock, Failure, FailureKind, Policy};
 use runner::RunResult;
 
 use super::run_list::RunId;
-use crate::settings::{self, Settings};
+use crate::settings::{self, Settings, WarningPolicy};
 
 /// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
 /// verbosity, the whole log is shown.
@@ -49,12 +49,17 @@ fn compare_with_original(result: &RunResult, name: &str, settings: Settings) -> 
     Some(comparison.text + &repeat_command.unwrap_or_default())
 }
 
-/// Returns the shell command that runs the test `name` with the clock, policy and isolation of
-/// `settings`. The command starts with the assignments in `variables`.
+/// Returns the shell command that runs the test `name` with the clock, policy, isolation and rule
+/// for warnings of `settings`. The command starts with the assignments in `variables`.
 fn cargo_test_command(variables: impl Display, name: &str, settings: Settings) -> String {
     let Settings { clock, policy, isolation, .. } = settings;
+    let warnings = match settings.warnings {
+        WarningPolicy::Allow => String::new(),
+        WarningPolicy::Deny => format!(" {}=deny", settings::WARNINGS_VAR),
+    };
     format!(
-        "{variables} {}={clock} {}={policy} {}={isolation} cargo test -- --exact '{name}'",
+        "{variables} {}={clock} {}={policy} {}={isolation}{warnings} cargo test -- --exact \
+         '{name}'",
         settings::CLOCK_VAR,
         settings::POLICY_VAR,
         settings::ISOLATION_VAR,
@@ -147,6 +152,9 @@ pub(super) fn grader_replay_command(
     }
     if policy != Policy::default() {
         let _ = write!(line, " --policy {policy}");
+    }
+    if settings.warnings == WarningPolicy::Deny {
+        line += " --deny-warnings";
     }
     let mark = mark_with_rate(result, run, settings);
     if !mark.is_empty() {

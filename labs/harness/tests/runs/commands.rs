@@ -263,6 +263,8 @@ fn warning_fails_a_test_only_if_warnings_are_denied() {
     let (out, _) = stdout_and_stderr(&output);
     assert_eq!(output.status.code(), Some(101), "{out}");
     assert!(out.contains("warning: only just\nrun 1 of 1, seed 3, simulated clock: "), "{out}");
+    assert!(out.contains(" LAB_WARNINGS=deny cargo test "), "{out}");
+    assert!(out.contains(" --deny-warnings "), "{out}");
 }
 
 fn harness_rejects_an_invalid_environment_variable() {

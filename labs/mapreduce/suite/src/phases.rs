@@ -8,7 +8,7 @@ use labkit::{Failure, Limit, Test};
 use labrt::load::Stopwatch;
 use labrt::thread::sleep;
 use labrt::time::Duration;
-use protocol::Schedule;
+use protocol::{Schedule, Warning};
 
 use super::app::App;
 use super::comparison::Comparison;
@@ -241,10 +241,11 @@ impl TestJob<'_> {
                 return Err(self.spin_failure(total_usage.wanted, &usages));
             }
         }
-        self.ctx.warn(
+        self.ctx.warn(Warning::about_environment(
+            "CPU time",
             "the test could not check for busy-waiting (not observed), because this system does \
              not report the CPU time of processes",
-        );
+        ));
         Ok(())
     }
 

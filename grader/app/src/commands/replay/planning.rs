@@ -122,6 +122,7 @@ pub(super) fn create_request(
         vlevel: run_environment.vlevel,
         scenario: args.scenario.as_ref().map(ToString::to_string),
         limits: planned.limit_overrides,
+        denies_warnings: run_environment.limits.denies_warnings,
         ..Request::new(&planned.id, args.seed.map_or(0, |Seed(seed)| seed), nonce)
     })
 }

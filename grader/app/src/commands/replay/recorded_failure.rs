@@ -186,5 +186,6 @@ pub(super) fn apply_overrides(overrides: &WorldArgs, recorded: WorldArgs) -> Wor
         },
         vlevel: overrides.vlevel.or(recorded.vlevel),
         limits: LimitArgs(overrides.limits.0.or(recorded.limits.0)),
+        deny_warnings: overrides.deny_warnings.or(recorded.deny_warnings),
     }
 }

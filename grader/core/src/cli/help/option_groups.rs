@@ -56,7 +56,10 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
     ),
     ("Control how tests run", &["clock", "policy", "isolation", "vlevel"]),
     ("Set limits", protocol::limits::NAMES),
-    ("Set limits", &["suite-time-limit", "session-time", "submission-time", "deadline"]),
+    (
+        "Set limits",
+        &["deny-warnings", "suite-time-limit", "session-time", "submission-time", "deadline"],
+    ),
     ("Labs in Go", &["tests", "race", "confirm", "date"]),
     ("Use several machines", &["shard", "part", "costs", "merge"]),
 ];
