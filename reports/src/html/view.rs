@@ -391,6 +391,7 @@ fn property_row(property: &PropertyReport) -> PropertyRow {
 }
 
 fn warning_text(Warning { message, runs, replay, .. }: &Warning) -> String {
-    let replay = replay.as_ref().map_or_default(|command| format!("; replay: {command}"));
+    let replay =
+        replay.as_ref().map_or_default(|command| format!("; replay: {}", sanitize_line(command)));
     format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }
