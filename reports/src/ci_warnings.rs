@@ -4,7 +4,7 @@
 use protocol::WarningKind;
 
 use crate::model::Report;
-use crate::plain_text::{describe_slow_suite, sanitize_line};
+use crate::plain_text::sanitize_line;
 use crate::remarks::Subject;
 use crate::replay;
 use crate::warnings::{WarningGroup, group_warnings};
@@ -53,14 +53,10 @@ impl Report {
     /// Returns the warnings of the runs, followed by the warnings about the whole session.
     pub(crate) fn ci_warnings(&self) -> Vec<CiWarning<'_>> {
         let mut warnings: Vec<_> = group_warnings(self).iter().map(CiWarning::from_group).collect();
-        let weaknesses = self.notes_about(Subject::Warning);
-        warnings.extend(weaknesses.map(|text| CiWarning::new("warning about the code", text)));
+        let allowed = self.session_warnings().into_iter().filter(|warning| !warning.is_denied);
+        warnings.extend(allowed.map(|warning| CiWarning::new(&warning.title, &warning.text)));
         let unobserved = self.unobserved();
         warnings.extend(unobserved.map(|text| CiWarning::new("properties not checked", &text)));
-        warnings.extend(self.slow_suites().filter_map(|suite| {
-            let text = describe_slow_suite(suite, suite.clock.unwrap_or(self.clock))?;
-            Some(CiWarning::new("slow suite", &text))
-        }));
         warnings
     }
 

@@ -119,8 +119,9 @@ fn heading(report: &Report, warning_count: usize) -> String {
     if verdicts.is_empty() {
         verdicts.push(NOTHING_TESTED.to_owned());
     }
-    let session_failures = plain_text::describe_session_failures(report).into_iter();
-    verdicts.extend(session_failures.map(|(name, _)| format!("❌ {}", escape_markdown(&name))));
+    let session_failures = plain_text::describe_session_failures(report);
+    verdicts
+        .extend(session_failures.iter().map(|(name, _)| format!("❌ {}", escape_markdown(name))));
     if warning_count > 0 {
         verdicts.push(format!("⚠️ {}", plural(warning_count as u64, "warning")));
     }
@@ -134,7 +135,7 @@ fn heading(report: &Report, warning_count: usize) -> String {
     if report.interrupted {
         text += "\n**Stopped early:** some planned runs were not completed.\n";
     }
-    for (name, message) in plain_text::describe_overruns(report) {
+    for (name, message) in session_failures {
         let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
     }
     for remark in report.ci_notes() {

@@ -74,6 +74,9 @@ pub struct Report {
     /// computed from such a report.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub uses_submitted_tests: bool,
+    /// Whether a warning about the submission fails the session.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub denies_warnings: bool,
     /// Test counts, run counts and times, summed over all suites.
     pub totals: Totals,
     /// The score of the submission, if points are awarded.
@@ -104,7 +107,8 @@ impl Report {
         let has = |verdict| self.tests().any(|test| test.verdict == verdict && !test.is_passed());
         let is_in_doubt =
             |test: &TestReport| !test.is_passed() || test.is_disputed() || test.excused_runs > 0;
-        if has(TestVerdict::Fail) || self.iterations.iter().any(|group| group.over > 0) {
+        let has_overrun = self.iterations.iter().any(|group| group.over > 0);
+        if has(TestVerdict::Fail) || has_overrun || !self.denied_session_warnings().is_empty() {
             TestVerdict::Fail
         } else if has(TestVerdict::NotImplemented) {
             TestVerdict::NotImplemented

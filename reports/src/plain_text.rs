@@ -202,6 +202,8 @@ pub(crate) fn describe_overruns(report: &Report) -> Vec<(String, String)> {
 /// shows. Formats without a verdict for the whole session list these as additional failed tests.
 pub(crate) fn describe_session_failures(report: &Report) -> Vec<(String, String)> {
     let mut failures = describe_overruns(report);
+    let denied = report.denied_session_warnings().into_iter();
+    failures.extend(denied.map(|warning| (plain(&warning.title), plain(&warning.text))));
     let is_unexplained = !report.suites.is_empty() && report.not_judged().next().is_none();
     if report.verdict() == TestVerdict::Undetermined && is_unexplained {
         let message = "Some planned runs have no result, or their result \

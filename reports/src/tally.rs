@@ -52,6 +52,9 @@ pub struct Session {
     pub logs: Option<PathBuf>,
     /// The sandbox protections that apply to the runs.
     pub sandbox: Option<Sandbox>,
+    /// Whether a warning about the submission fails the session.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub denies_warnings: bool,
     /// Notes about the whole session.
     #[serde(flatten, with = "crate::remarks::stored")]
     pub notes: Vec<Note>,
@@ -161,6 +164,7 @@ impl Aggregate {
             interrupted,
             omits_hidden_tests: false,
             uses_submitted_tests: false,
+            denies_warnings: session.denies_warnings,
             totals: self.totals(&suites, wall, session.clock),
             score: None,
             suites,

@@ -295,15 +295,18 @@ fn verdicts_line(painter: Painter, report: &Report) -> String {
         return format!("{NOTHING_TESTED}; seed {}", report.seed);
     }
     let exceeded = report.iterations.iter().filter(|group| group.over > 0).count() as u64;
-    let overruns = match exceeded {
-        0 => String::new(),
-        exceeded => {
-            let message = format!("{} exceeded", plural(exceeded, "suite time limit"));
-            format!("; {}", painter.paint(TextStyle::Bad, &message))
-        }
-    };
+    let denied = report.denied_session_warnings().len() as u64;
+    let problems: String =
+        [(exceeded, "suite time limit", "exceeded"), (denied, "warning", "denied")]
+            .into_iter()
+            .filter(|&(number, ..)| number > 0)
+            .map(|(number, noun, verb)| {
+                let message = format!("{} {verb}", plural(number, noun));
+                format!("; {}", painter.paint(TextStyle::Bad, &message))
+            })
+            .collect();
     format!(
-        "{}: {}{overruns}; seed {}",
+        "{}: {}{problems}; seed {}",
         plural(totals.selected(), "test"),
         parts.join(", "),
         report.seed

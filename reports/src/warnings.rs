@@ -1,8 +1,48 @@
-//! Merges the warnings of different tests that report the same mistake.
+//! Lists the warnings of a report. Warnings of different tests that report the same mistake are
+//! merged.
+
+use protocol::Clock;
 
 use crate::groups::shape;
 use crate::model::{Report, TestReport, Warning};
+use crate::plain_text::describe_slow_suite;
+use crate::remarks::Subject;
 use crate::units::plural;
+
+/// A warning about the submission that belongs to no single run.
+pub(crate) struct SessionWarning {
+    /// A few words that name the problem.
+    pub(crate) title: String,
+    pub(crate) text: String,
+    /// Whether the warning fails the session.
+    pub(crate) is_denied: bool,
+}
+
+impl Report {
+    /// Returns the warnings about the submission's code, and about its slow suites.
+    pub(crate) fn session_warnings(&self) -> Vec<SessionWarning> {
+        let about_code = self.notes_about(Subject::Warning).map(|text| SessionWarning {
+            title: "warning about the code".to_owned(),
+            text: text.to_owned(),
+            is_denied: self.denies_warnings,
+        });
+        let about_speed = self.slow_suites().filter_map(|suite| {
+            let clock = suite.clock.unwrap_or(self.clock);
+            Some(SessionWarning {
+                title: format!("slow suite {}", suite.id),
+                text: describe_slow_suite(suite, clock)?,
+                // On the real clock, the cause may be a busy machine.
+                is_denied: self.denies_warnings && clock == Clock::Sim,
+            })
+        });
+        about_code.chain(about_speed).collect()
+    }
+
+    /// Returns the warnings that fail the session although they have failed no run.
+    pub(crate) fn denied_session_warnings(&self) -> Vec<SessionWarning> {
+        self.session_warnings().into_iter().filter(|warning| warning.is_denied).collect()
+    }
+}
 
 impl TestReport {
     /// Returns whether a run of this test has failed because warnings were denied.

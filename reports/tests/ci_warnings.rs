@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use protocol::{Failure, FailureKind, Warning, WarningKind};
+use protocol::{Clock, Failure, FailureKind, Warning, WarningKind};
 use quick_junit::TestCaseStatus;
 use reports::remarks::Subject;
-use reports::{Report, RunOutcome, github, junit, markdown, tap, terminal, visible};
+use reports::{Report, RunOutcome, TestVerdict, github, junit, markdown, tap, terminal, visible};
 
 use crate::fixtures::{
     build_report, failed_run, part2_suite, passed_run, sandbox, unfinished_report,
@@ -74,6 +74,34 @@ fn every_ci_format_shows_a_slow_suite_and_a_warning_about_the_code() {
     for text in render_for_ci(&report) {
         assert!(text.contains("part2 is slow") && text.contains("a lock is unseen"), "{text}");
     }
+}
+
+#[test]
+fn denied_slow_suite_and_warning_about_the_code_fail_every_ci_format() {
+    let mut report = report_with_runs(vec![passed_run(0, 0)]);
+    report.suites[0].slow = true;
+    report.add_note("a lock is unseen", Subject::Warning);
+    report.denies_warnings = true;
+    assert_eq!(report.verdict(), TestVerdict::Fail);
+    let on_terminal = terminal::render(&report, terminal::Options { width: 300, color: false });
+    assert!(on_terminal.contains("1 test: 1 pass; 2 warnings denied; seed"), "{on_terminal}");
+    for (text, mark) in
+        render_for_ci(&report).iter().zip(["<failure ", "not ok ", "❌", "::error "])
+    {
+        assert_eq!(text.matches(mark).count(), 2, "{text}");
+        assert!(text.contains("part2 is slow") && text.contains("a lock is unseen"), "{text}");
+    }
+    assert_eq!(skipped_cases(&report), []);
+}
+
+#[test]
+fn slow_suite_on_the_real_clock_passes_although_warnings_are_denied() {
+    let mut report = report_with_runs(vec![passed_run(0, 0)]);
+    report.suites[0].slow = true;
+    report.clock = Clock::Real;
+    report.denies_warnings = true;
+    assert_eq!(report.verdict(), TestVerdict::Pass);
+    assert_eq!(skipped_cases(&report).len(), 1);
 }
 
 #[test]

@@ -75,8 +75,6 @@ pub struct Grading<'a> {
     /// Callback that decides from the results so far whether the session can stop early. If it is
     /// `None`, there is no such check.
     pub early_stop_check: Option<StopCondition<'a>>,
-    /// Whether warnings fail a run even if the plan allows them.
-    pub warnings_fail: bool,
     /// The rule for flaky tests, if the result is used for a grade. In that case, a failing seed is
     /// run again before it costs points, and no test is skipped while it can still earn points.
     pub points_rule: Option<Flaky>,
@@ -129,7 +127,6 @@ impl<'a> Grading<'a> {
             part: None,
             order: RunOrder::RoundRobin,
             early_stop_check: None,
-            warnings_fail: false,
             points_rule: None,
             style: None,
             progress: ProgressMode::None,
@@ -225,7 +222,7 @@ impl<'a> Grading<'a> {
             count: plan.count,
             jobs: plan.jobs,
             fail_fast: plan.fail_fast,
-            denies_warnings: self.warnings_fail || plan.environment.limits.denies_warnings,
+            denies_warnings: plan.environment.limits.denies_warnings,
             seed: plan.seed,
             shard: plan.shard,
             policy: plan.environment.policy,
@@ -277,6 +274,7 @@ impl<'a> Grading<'a> {
             started: Timestamp::now(),
             logs: Some(logs.folder().to_owned()),
             sandbox: Some(sandbox),
+            denies_warnings: environment.limits.denies_warnings,
             notes,
         }
     }

@@ -475,3 +475,12 @@ error: there is no suite `xyz`. The available suites are steady, broken, stuck, 
 "#]],
     );
 }
+
+#[test]
+fn list_of_suites_may_contain_spaces() {
+    let dir = TestDir::new();
+    let expected = dir.grader("list --suite steady,broken").assert().success();
+    let spaced = dir.grader("list").env("GRADER_SUITE", "steady, broken\n").assert().success();
+    assert_eq!(spaced.get_output().stdout, expected.get_output().stdout);
+    dir.grader("run").env("GRADER_SUITE", " steady\n").assert().success();
+}

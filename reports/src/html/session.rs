@@ -38,6 +38,8 @@ pub(super) fn verdict_remarks(report: &Report) -> Vec<Remark> {
     }
     let over_limit = report.iterations.iter().filter(|group| group.over > 0);
     remarks.extend(over_limit.filter_map(|group| time_limit_remark(group, report.clock)));
+    let denied = report.denied_session_warnings().into_iter();
+    remarks.extend(denied.map(|warning| Remark::new(true, &format!("Warning: {}", warning.text))));
     remarks
         .extend(score::explain_points(report).iter().skip(1).map(|text| Remark::new(false, text)));
     remarks

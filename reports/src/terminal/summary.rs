@@ -95,7 +95,11 @@ impl<'a> Summary<'a> {
             }
         }
         absent_suites_section(page, report);
-        if !layout.is_quiet {
+        if layout.is_quiet {
+            for warning in report.denied_session_warnings() {
+                page.wrapped(0, &format!("warning: {}", warning.text));
+            }
+        } else {
             warnings::print_warnings(page, report, &self.causes.causes);
             self.print_notes(page);
         }

@@ -18,6 +18,7 @@ use crate::explore::exploration::explore_runs;
 use crate::explore::plan::SearchConfig;
 use crate::explore::runs::ExploreWorkers;
 use crate::lab::Lab;
+use crate::plan::TestPlan;
 use crate::plan::submission::Source;
 use crate::session::early_stop::StopCondition;
 use crate::terminal::Progress;
@@ -87,12 +88,10 @@ impl EntryAuditor<'_> {
             |report: &Report| Bug::judged(about.clone(), report, count).is_settled(count);
         let early_stop: Option<StopCondition<'_>> =
             if self.plan.exhaustive { None } else { Some(&is_settled) };
-        let options = GradeOptions {
-            early_stop,
-            warnings_fail: packaged.description.warns,
-            ..GradeOptions::default()
-        };
-        Ok(match self.run(packaged, count, options, task) {
+        let options = GradeOptions { early_stop, ..GradeOptions::default() };
+        let mut tests = self.test_plan(packaged.lab, count);
+        tests.environment.limits.denies_warnings |= packaged.description.warns;
+        Ok(match self.run(packaged, &tests, options, task) {
             Ok(report) => {
                 let mut bug = Bug::judged(about, &report, count);
                 bug.reason = task.cancel.is_cancelled().then(|| TIMEOUT_REASON.to_owned());
@@ -109,7 +108,8 @@ impl EntryAuditor<'_> {
     ) -> Result<Variant> {
         let about = packaged.description.clone();
         let count = self.iteration_count(packaged.lab, self.plan.variants_count);
-        Ok(match self.run(packaged, count, GradeOptions::default(), task) {
+        let tests = self.test_plan(packaged.lab, count);
+        Ok(match self.run(packaged, &tests, GradeOptions::default(), task) {
             Ok(report) => Variant::judged(about, &report),
             Err(stop) => Variant::broken(about, entry_fault_message(stop)?),
         })
@@ -119,6 +119,11 @@ impl EntryAuditor<'_> {
     /// simulated clock. The result may be lower if the lab runs on the real clock.
     pub(crate) fn iteration_count(&self, lab: &Lab, count: u64) -> u64 {
         self.plan.count_for_clock(count, self.clock(lab))
+    }
+
+    /// Returns the plan that runs each test of `lab` `count` times.
+    fn test_plan(&self, lab: &Lab, count: u64) -> TestPlan {
+        self.plan.test_plan(self.suites(lab).map(|suite| suite.id.clone()).collect(), count)
     }
 
     /// Returns the suites that belong to `lab`.
@@ -133,19 +138,17 @@ impl EntryAuditor<'_> {
         if clocks.any(|clock| clock == Clock::Real) { Clock::Real } else { Clock::Sim }
     }
 
-    /// Builds the entry `packaged`, and runs each suite of its lab `count` times.
+    /// Builds the entry `packaged`, and runs `tests` on it.
     fn run<A>(
         &self,
         packaged: &PackagedEntry<A>,
-        count: u64,
+        tests: &TestPlan,
         options: GradeOptions<'_>,
         task: TaskContext<'_>,
     ) -> Result<Report> {
-        let suites = self.suites(packaged.lab).map(|suite| suite.id.clone()).collect();
-        let tests = self.plan.test_plan(suites, count);
         let logs = self.logs.join(packaged.lab.name).join(&packaged.package.name);
         let source = Source::Package(packaged.package.clone());
-        self.environment.grade(&source, &tests, options, logs, task)
+        self.environment.grade(&source, tests, options, logs, task)
     }
 
     /// Runs random scenarios against the faulty solution `packaged` for at most `time`, with as

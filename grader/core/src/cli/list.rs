@@ -18,7 +18,7 @@ pub struct ListArgs {
     pub submission: SubmissionArgs,
     /// List only this suite (can be repeated)
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
-    #[arg(value_delimiter = ',')]
+    #[arg(value_delimiter = ',', value_parser = super::values::trimmed())]
     pub suites: Vec<String>,
     /// Also list the steps of each test
     #[arg(long)]

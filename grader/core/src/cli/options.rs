@@ -194,8 +194,8 @@ pub struct WorldArgs {
     /// Fail a run that has a warning about the submission
     ///
     /// Examples are a departure from Figure 2 of the Raft paper, and a thread that busy-waits. The
-    /// run counts like any other failed run, also if points are awarded. Notes about the machine or
-    /// about the whole session never fail a run.
+    /// run counts like any other failed run, also if points are awarded. A warning that belongs to
+    /// no single run, such as a slow suite, fails the command but costs no points.
     #[arg(long, env = "GRADER_DENY_WARNINGS", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub deny_warnings: Option<bool>,
@@ -213,7 +213,7 @@ pub struct TestArgs {
     /// A suite is a group of tests, such as `part2`. By default, `grader` runs every suite that the
     /// submission implements.
     #[arg(long = "suite", env = "GRADER_SUITE", value_name = "SUITE", hide_env_values = true)]
-    #[arg(value_delimiter = ',')]
+    #[arg(value_delimiter = ',', value_parser = super::values::trimmed())]
     pub(crate) suites: Vec<String>,
     /// Run only the tests that match this name or regular expression (can be repeated)
     ///

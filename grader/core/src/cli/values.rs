@@ -7,9 +7,15 @@ use std::time::Duration;
 
 use anyhow::{Context, Error, Result, ensure};
 use bytesize::ByteSize;
+use clap::builder::{StringValueParser, TypedValueParser};
 use scenario::MAX_SERVERS;
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
+
+/// Returns a parser that removes the spaces around a value, such as `part2` in `part1, part2`.
+pub(crate) fn trimmed() -> impl TypedValueParser<Value = String> {
+    StringValueParser::new().map(|text| text.trim().to_owned())
+}
 
 /// A count that is at least 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

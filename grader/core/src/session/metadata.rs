@@ -109,6 +109,7 @@ pub fn without_runs(path: &Path) -> reports::Session {
         started: Timestamp::now(),
         logs: None,
         sandbox: None,
+        denies_warnings: false,
         notes: Vec::new(),
     }
 }

@@ -44,8 +44,6 @@ pub struct GradeOptions<'a> {
     pub early_stop: Option<StopCondition<'a>>,
     /// The order in which the submission's runs are started.
     pub order: RunOrder,
-    /// Whether a run that passes with a warning is treated as a failed run.
-    pub warnings_fail: bool,
     /// The rule for flaky tests, if the result is used for a grade. See [`Grading::points_rule`].
     pub points_rule: Option<Flaky>,
     /// Whether timelines are saved for some of the failing runs.
@@ -117,7 +115,6 @@ impl Environment<'_> {
         grading.early_stop_check = options.early_stop;
         grading.order = options.order;
         grading.points_rule = options.points_rule;
-        grading.warnings_fail = options.warnings_fail;
         if let Some(package) = source.package().filter(|_| grading.has_source_checks()) {
             let _core = holder.take_untimed(Load::Core);
             grading.style =

@@ -169,6 +169,7 @@ impl FakeRuns for FakeExaminer {
             started: jiff::Timestamp::UNIX_EPOCH,
             logs: None,
             sandbox: None,
+            denies_warnings: false,
             notes: Vec::new(),
         };
         Ok(aggregate.report(&session, Duration::ZERO, false))

@@ -49,6 +49,7 @@ pub(super) fn full_score_of_tests(
         started: Timestamp::now(),
         logs: None,
         sandbox: None,
+        denies_warnings: false,
         notes: Vec::new(),
     };
     let empty_report =
