@@ -15,8 +15,10 @@ use toml::{Table, Value};
 /// exist is skipped.
 const ROOT_CRATES: [&str; 4] = ["harness", "labtest", "grader", "submission-deps"];
 
-/// Files and folders of each crate that are packed in addition to its manifest, if they exist.
-const CRATE_PATHS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];
+/// Files and folders of each crate that are packed in addition to its manifest, if they exist. A
+/// crate's README is the front page of its API documentation.
+const CRATE_PATHS: [&str; 7] =
+    ["README.md", "assets", "build.rs", "build", "src", "schema", "templates"];
 
 /// Files and folders of the workspace that are packed in addition to its manifest, if they exist.
 const WORKSPACE_PATHS: [&str; 13] = [

@@ -21,23 +21,19 @@ use crate::{Answer, Name, codec};
 /// Clones refer to the same end, and many threads may make calls through it at the same time.
 ///
 /// ```
-/// # use labrpc::{Network, Server, Service};
+/// use labrpc::{Network, Service};
 /// use labrt::time::Duration;
 /// use labrt::world::{Config, run};
 ///
 /// // A candidate calls four peers in parallel, and continues as soon as it has two votes.
 /// let outcome = run(Config::sim(1), || {
-/// #     let network = Network::new();
-/// #     let ends = [1, 2, 3, 4].map(|peer| {
-/// #         let raft = Service::new("Raft").method("RequestVote", |_term: u64| true);
-/// #         network.add_server(peer.to_string(), Server::new().service(raft));
-/// #         let end = network.make_end(format!("0 to {peer}"));
-/// #         network.connect(end.name(), peer.to_string());
-/// #         network.enable(end.name(), peer != 1);
-/// #         end
-/// #     });
+///     let mesh = Network::new().mesh(5);
+///     for peer in 1..5 {
+///         mesh.start(peer, Service::new("Raft").method("RequestVote", |_term: u64| true));
+///     }
+///     mesh.disconnect(1);
 ///     let (replies, received) = labrt::channel::unbounded();
-///     for end in ends {
+///     for end in mesh.ends(0).into_iter().skip(1) {
 ///         let replies = replies.clone();
 ///         labrt::thread::spawn(move || replies.send(end.call("Raft.RequestVote", &7_u64)));
 ///     }

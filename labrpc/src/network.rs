@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use protocol::Limits;
-use protocol::trace::TraceEvent;
+use protocol::trace::{ServerName, TraceEvent};
 use rand::{RngExt, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
@@ -25,12 +25,15 @@ use crate::fault::{Conditions, Fate, ReplyFate};
 use crate::questions::Questions;
 use crate::routing::{AbortedCalls, EndId, RoutingTable, ServerChange};
 use crate::server::ServerInstance;
-use crate::{ClientEnd, Knobs, Name, Server};
+use crate::{ClientEnd, Knobs, Mesh, Name, Server};
 
 /// A simulated network. Clones are handles to the same network.
 ///
 /// A caller sends its RPCs through a *client end* ([`ClientEnd`]), which is a connection to one
-/// server. A new network is [reliable](Self::reliable), and
+/// server. [`mesh`](Self::mesh) creates all client ends for a group of servers, and returns a
+/// [`Mesh`] that can partition the group.
+///
+/// A new network is [reliable](Self::reliable), and
 /// [long reordering](Self::long_reordering) is disabled. The network's [`Knobs`] specify whether
 /// [long delays](Self::long_delays) are enabled at the start.
 ///
@@ -88,6 +91,30 @@ impl Network {
         }))
     }
 
+    /// Creates a full mesh of `size` servers, in which every server can call every server. The
+    /// servers handle no calls until you [start](Mesh::start) them. See [`Mesh`] for an example.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the network already uses the name of a server in the mesh, such as `server 0`. A
+    /// network can therefore have only one mesh.
+    pub fn mesh(&self, size: usize) -> Mesh {
+        let names: Vec<Name> = (0..size).map(|id| ServerName(id).to_string().into()).collect();
+        let is_used = |name: &&Name| self.0.routing_table().server_id(name).is_some();
+        if let Some(name) = names.iter().find(is_used) {
+            panic!(
+                "cannot create a mesh, because the network already uses the name {name:?}. Create \
+                 a separate `Network` for each mesh"
+            );
+        }
+        let mesh = Mesh::unwired(self.clone(), names, size, |_, _| true);
+        for id in 0..size {
+            mesh.renew_ends(id);
+            mesh.connect(id);
+        }
+        mesh
+    }
+
     /// Creates a client end. The end is unconnected and disabled until you call
     /// [`connect`](Self::connect) and [`enable`](Self::enable).
     ///
@@ -132,31 +159,11 @@ impl Network {
     /// When an end is disabled, its calls fail immediately if their handlers are running. The
     /// replies of those handlers are discarded. Replies that are already in flight still arrive.
     ///
+    /// To disable all ends between groups of servers, use [`Mesh::partition`].
+    ///
     /// # Panics
     ///
     /// Panics if no end has this name.
-    ///
-    /// ```
-    /// # use labrpc::{Network, Server, Service};
-    /// # let network = Network::new();
-    /// # network.long_delays(false);
-    /// # let ends = [0, 1, 2].map(|from| {
-    /// #     let raft = Service::new("Raft").method("Term", |(): ()| 3_u64);
-    /// #     network.add_server(from.to_string(), Server::new().service(raft));
-    /// #     [0, 1, 2].map(|to| {
-    /// #         let end = network.make_end(format!("{from} to {to}"));
-    /// #         network.connect(end.name(), to.to_string());
-    /// #         end
-    /// #     })
-    /// # });
-    /// // Server 2 is on the other side of a partition.
-    /// let side = [0, 0, 1];
-    /// for (from, to) in (0..9).map(|pair| (pair / 3, pair % 3)) {
-    ///     network.enable(&format!("{from} to {to}"), side[from] == side[to]);
-    /// }
-    /// let term = |from: usize, to: usize| ends[from][to].call::<_, u64>("Raft.Term", &()).ok();
-    /// assert_eq!([term(0, 1), term(0, 2), term(2, 0)], [Some(3), None, None]);
-    /// ```
     pub fn enable(&self, end: &str, enabled: bool) {
         let id = self.0.end_id(end);
         if enabled {

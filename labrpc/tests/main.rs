@@ -9,4 +9,5 @@ mod common;
 mod calls;
 mod connections;
 mod faults;
+mod mesh;
 mod taps;

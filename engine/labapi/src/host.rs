@@ -117,7 +117,7 @@ impl Host {
     /// Returns an RPC server that handles the requests from the object's peers.
     pub fn server(&self) -> Server {
         let (services, json_filter) = self.object.services();
-        services.into_iter().fold(Server::new(), Server::service).describing(json_filter)
+        Server::from(services).describing(json_filter)
     }
 
     /// Notifies the object that it has been created, by calling [`Object::ready`].

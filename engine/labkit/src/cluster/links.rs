@@ -6,7 +6,6 @@ use labrpc::ClientEnd;
 use labrt::thread::Builder;
 use labrt::trace;
 use protocol::trace::TraceEvent;
-use rand::RngExt;
 
 use super::faults::FaultInterceptor;
 use super::saves::SaveCrash;
@@ -44,13 +43,13 @@ impl<S: Servers> Cluster<S> {
     /// Returns the servers that are connected. A server counts as connected even if some of its
     /// links are cut.
     pub fn connected(&self) -> Vec<ServerId> {
-        self.servers_where(|member| member.connected)
+        self.servers().filter(|server| self.is_connected(*server)).collect()
     }
 
     /// Returns whether `server` is connected. A server counts as connected even if some of its
     /// links are cut.
     pub fn is_connected(&self, server: ServerId) -> bool {
-        self.0.members.lock()[server].connected
+        self.0.mesh.is_connected(server)
     }
 
     /// Lets messages pass between `server` and every connected server. Links that are cut stay cut.
@@ -91,17 +90,7 @@ impl<S: Servers> Cluster<S> {
     /// Blocks the calls from `from` to `to`. The link stays cut even if a server restarts. Calls
     /// and one-way messages in the opposite direction still arrive and are still answered.
     pub fn cut(&self, from: ServerId, to: ServerId) {
-        trace::emit(
-            TraceEvent::Cut,
-            from as u32,
-            to as u64,
-            format_args!("cut the link from server {from} to server {to}"),
-        );
-        let mut members = self.0.members.lock();
-        members[from].cut_targets.insert(to);
-        if let Some(end) = members[from].end_names.get(to) {
-            self.ctx().network().enable(end, false);
-        }
+        self.0.mesh.cut(from, to);
     }
 
     /// Cuts the link between `first` and `second` in both directions, so that no message can pass.
@@ -129,12 +118,7 @@ impl<S: Servers> Cluster<S> {
     /// ```
     pub fn partition(&self, groups: &[Vec<ServerId>]) {
         self.heal_links();
-        let group = |server: ServerId| groups.iter().position(|group| group.contains(&server));
-        for from in self.servers().chain(self.clients().filter(|id| group(*id).is_some())) {
-            for to in self.servers().filter(|to| group(from) != group(*to)) {
-                self.cut(from, to);
-            }
-        }
+        self.0.mesh.partition(&Vec::from_iter(groups.iter().map(Vec::as_slice)));
     }
 
     /// Delivers a recorded request again, as if the network had duplicated it. The request arrives
@@ -142,8 +126,8 @@ impl<S: Servers> Cluster<S> {
     pub fn repeat(&self, Sent { from, to, method, request }: Sent) {
         let text = format_args!("the network delivers a duplicate of an earlier request");
         trace::remark(TraceEvent::Told, from.server as u32, 0, text);
-        let (end, name) = self.create_client_end(from, to);
-        self.ctx().network().enable(&name, self.topology().has_link(from.server, to));
+        let end = self.with_hooks(from, to, self.0.mesh.make_end(from.server, to));
+        self.ctx().network().enable(end.name(), self.topology().has_link(from.server, to));
         Builder::new().name("repeated request").spawn(move || drop(end.exchange(&method, request)));
     }
 
@@ -152,18 +136,7 @@ impl<S: Servers> Cluster<S> {
     pub fn heal_links(&self) {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("restore all links"));
         self.heal_replies();
-        let network = self.ctx().network();
-        let mut members = self.0.members.lock();
-        for from in self.servers().chain(self.clients()) {
-            for to in std::mem::take(&mut members[from].cut_targets) {
-                if members[from].connected
-                    && members[to].connected
-                    && let Some(end) = members[from].end_names.get(to)
-                {
-                    network.enable(end, self.topology().has_link(from, to));
-                }
-            }
-        }
+        self.0.mesh.heal();
     }
 
     fn set_connected(&self, server: ServerId, connected: bool) {
@@ -177,27 +150,14 @@ impl<S: Servers> Cluster<S> {
     }
 
     fn enable_ends(&self, server: ServerId, connected: bool) {
-        let network = self.ctx().network();
-        let mut members = self.0.members.lock();
         // The test can make a server crash right after it saves its state. Such a server must stay
-        // disconnected until its instance is stopped.
-        let connected = connected && !matches!(members[server].save_crash, SaveCrash::Triggered(_));
-        members[server].connected = connected;
-        for (peer, member) in members.iter().enumerate() {
-            if (connected && !member.connected) || !self.topology().has_link(server, peer) {
-                continue;
-            }
-            let local = &members[server];
-            if let Some(outgoing) =
-                local.end_names.get(peer).filter(|_| !local.cut_targets.contains(&peer))
-            {
-                network.enable(outgoing, connected);
-            }
-            if let Some(incoming) =
-                member.end_names.get(server).filter(|_| !member.cut_targets.contains(&server))
-            {
-                network.enable(incoming, connected);
-            }
+        // disconnected until its instance is stopped. The lock delays that crash until the links
+        // have changed.
+        let members = self.0.members.lock();
+        if connected && !matches!(members[server].save_crash, SaveCrash::Triggered(_)) {
+            self.0.mesh.connect(server);
+        } else {
+            self.0.mesh.disconnect(server);
         }
     }
 
@@ -235,31 +195,22 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Creates a `ClientEnd` with a random name from the incarnation `from` to each server. Returns
-    /// the ends and their names. The ends are initially disabled.
-    pub(super) fn create_client_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
-        let (ends, names): (_, Vec<_>) =
-            self.servers().map(|to| self.create_client_end(from, to)).unzip();
-        // Register `from` as the owner of the ends only if `from` is a server. The network uses the
-        // owner to detect one-way messages that answer another message. A client can neither send
-        // nor receive such answers.
-        for end in names.iter().filter(|_| from.server < self.size()) {
-            self.ctx().network().assign(end, self.name(from.server));
-        }
-        (ends, names)
+    /// Creates a `ClientEnd` from the incarnation `from` to each server. The ends are initially
+    /// disabled.
+    pub(super) fn create_client_ends(&self, from: Incarnation) -> Vec<ClientEnd> {
+        self.0.mesh.renew_ends(from.server);
+        let ends = self.0.mesh.ends(from.server).into_iter().enumerate();
+        ends.map(|(to, end)| self.with_hooks(from, to, end)).collect()
     }
 
-    fn create_client_end(&self, from: Incarnation, to: ServerId) -> (ClientEnd, Arc<str>) {
-        let network = self.ctx().network();
-        let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
-        let end = network.make_end(Arc::clone(&name)).sent_by(from.server);
-        network.connect(&name, Arc::clone(&self.0.names[to]));
+    /// Attaches the cluster's faults and the lab's tap to `end`, which leads from `from` to `to`.
+    fn with_hooks(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
         let faults = FaultInterceptor {
             faults: Arc::clone(&self.0.faults),
             caller: from.server,
             server: to,
             is_between_servers: from.server < self.size(),
         };
-        (self.lab().tap(from, to, end.intercepted(Arc::new(faults))), name)
+        self.lab().tap(from, to, end.intercepted(Arc::new(faults)))
     }
 }

@@ -35,12 +35,11 @@ mod servers;
 pub(crate) mod stalls;
 mod topology;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Weak};
 
 use labapi::Persister;
-use labrpc::Server;
+use labrpc::{Mesh, Server};
 use labrt::thread::{self, JoinHandle};
 use labrt::trace;
 use protocol::trace::{ServerName, TraceEvent};
@@ -105,9 +104,8 @@ pub struct Cluster<S: Servers>(Arc<ClusterInner<S>>);
 struct ClusterInner<S: Servers> {
     ctx: Context,
     topology: Topology,
-    /// The name of each server and client, such as `server 2`. These names identify them on the
-    /// network and appear in thread names.
-    names: Vec<Arc<str>>,
+    /// The names of the servers and clients, and the state of their links.
+    mesh: Mesh,
     members: Lock<Vec<Member<S::Instance>>>,
     faults: Arc<Lock<Faults>>,
     lab: S,
@@ -120,13 +118,8 @@ struct Member<I> {
     incarnation: u32,
     /// Whether the latest incarnation has been permanently removed from the network.
     is_cut_off: bool,
-    connected: bool,
-    /// The servers that this server's calls cannot reach, even if both sides are connected.
-    cut_targets: BTreeSet<ServerId>,
     persister: Persister,
     save_crash: SaveCrash,
-    /// The names of the `ClientEnd`s from this server to each server. Empty before the first start.
-    end_names: Vec<Arc<str>>,
 }
 
 impl<S: Servers> Cluster<S> {
@@ -171,20 +164,24 @@ impl<S: Servers> Cluster<S> {
             instance: None,
             incarnation: 0,
             is_cut_off: false,
-            connected: false,
-            cut_targets: BTreeSet::new(),
             persister: saves::new_persister(
                 shared,
                 Incarnation { server, number: 1 },
                 Arc::default(),
             ),
             save_crash: SaveCrash::Off,
-            end_names: Vec::new(),
         };
+        let links = topology.clone();
+        let mesh = Mesh::unwired(
+            ctx.network().clone(),
+            unused_names(ctx, topology),
+            topology.size(),
+            move |from, to| links.has_link(from, to),
+        );
         let cluster = Self(Arc::new_cyclic(|shared| ClusterInner {
             ctx: ctx.clone(),
             topology: topology.clone(),
-            names: unused_names(ctx, topology),
+            mesh,
             members: Lock::new(nodes.clone().map(|node| new_member(shared, node)).collect()),
             faults: Arc::default(),
             lab: lab(),
@@ -212,7 +209,7 @@ impl<S: Servers> Cluster<S> {
     /// Returns the name of `server`, such as `server 2`. This name identifies the server on the
     /// network and appears in thread names.
     pub fn name(&self, server: ServerId) -> Arc<str> {
-        Arc::clone(&self.0.names[server])
+        self.0.mesh.name(server)
     }
 
     /// Begins step `number` (1-based) of the test. See [`Context::step`].
@@ -232,7 +229,7 @@ impl<S: Servers> Cluster<S> {
 
     /// Returns the IDs of all clients.
     pub fn clients(&self) -> std::ops::Range<ServerId> {
-        self.size()..self.0.names.len()
+        self.size()..self.size() + self.0.topology.clients
     }
 
     /// Returns the size in bytes of the state that `server` saved most recently.
@@ -296,9 +293,10 @@ impl<S: Servers> Cluster<S> {
         make: impl FnOnce(StartContext) -> Result<(S::Instance, Server)>,
     ) -> Result {
         self.crash(server);
-        let (is_client, name) = (server >= self.size(), &self.0.names[server]);
+        let is_client = server >= self.size();
+        let name = self.name(server);
         assert!(
-            !self.ctx().network().has_server(name),
+            !self.ctx().network().has_server(&name),
             "cannot start {name}, because a newer cluster on the same network already uses this \
              name"
         );
@@ -309,15 +307,11 @@ impl<S: Servers> Cluster<S> {
             (member.incarnation, member.is_cut_off) = (member.incarnation + 1, false);
             Incarnation { server, number: member.incarnation }
         };
-        let (peers, ends) = self.create_client_ends(incarnation);
-        let storage = {
-            let member = &mut self.0.members.lock()[server];
-            member.end_names = ends;
-            member.persister.clone()
-        };
+        let peers = self.create_client_ends(incarnation);
+        let storage = self.0.members.lock()[server].persister.clone();
         let (instance, services) = make(StartContext { life: incarnation, peers, storage })?;
         self.0.members.lock()[server].instance = Some(instance);
-        self.ctx().network().add_server(self.name(server), services);
+        self.ctx().network().add_server(name, services);
         Ok(())
     }
 
@@ -376,7 +370,7 @@ impl<S: Servers> Cluster<S> {
     /// Permanently removes an incarnation from the network. The server must already be
     /// disconnected.
     fn cut_off(&self, incarnation: Incarnation) {
-        self.ctx().network().delete_server(&self.0.names[incarnation.server]);
+        self.ctx().network().delete_server(&self.name(incarnation.server));
         self.0.members.lock()[incarnation.server].is_cut_off = true;
         self.lab().on_event(ClusterEvent::CutOff(incarnation));
     }
@@ -437,7 +431,7 @@ impl<S: Servers> Cluster<S> {
     /// Returns how many RPCs have reached the cluster's servers so far.
     pub fn rpcs_received(&self) -> u64 {
         let network = self.ctx().network();
-        self.0.names.iter().map(|name| network.rpc_count(name)).sum()
+        self.servers().chain(self.clients()).map(|node| network.rpc_count(&self.name(node))).sum()
     }
 
     /// Stops every instance at the end of a test, without waiting for the threads of the instances

@@ -227,7 +227,7 @@ impl<C: Contract> Servers for Objects<C> {
         let instance = instance.ok_or_else(|| {
             ctx.failure(format!("the submission does not implement the lab `{}`", C::KIND))
         })?;
-        let server = instance.services().into_iter().fold(Server::new(), Server::service);
+        let server = Server::from(instance.services());
         let tap = cluster.lab().logger(life, life.server, taps);
         Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))
     }

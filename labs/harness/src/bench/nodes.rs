@@ -53,7 +53,7 @@ fn start_server(submission: &Submission, network: &Network, me: usize) -> Instan
     network.connect(&name, ServerName(0).to_string());
     network.enable(&name, true);
     let instance = submission.start(&name, &(), env).expect("nodes have every kind");
-    network.add_server(name, instance.services().into_iter().fold(Server::new(), Server::service));
+    network.add_server(name, Server::from(instance.services()));
     instance
 }
 

@@ -220,7 +220,7 @@ impl Raft for DialectServer {
 
     fn services(self: Arc<Self>) -> Vec<Service> {
         let mut services = Arc::clone(&self.inner).services();
-        let inner_server = services.iter().cloned().fold(Server::new(), Server::service);
+        let inner_server = Server::from(services.clone());
         let step_server = inner_server.clone();
         let custom_service = Service::new(SERVICE)
             .method("Step", move |(method, request): (String, Vec<u8>)| {

@@ -136,7 +136,7 @@ impl Raft for Leasing {
 
     fn services(self: Arc<Self>) -> Vec<Service> {
         let services = || Arc::clone(&self.raft).services();
-        let raft = || services().into_iter().fold(Server::new(), Server::service);
+        let raft = || Server::from(services());
         let (voter, follower) = ((self.clone(), raft()), (self.clone(), raft()));
         let overrides = Service::new(SERVICE)
             .method("RequestVote", move |args| voter.0.request_vote(&voter.1, &args))

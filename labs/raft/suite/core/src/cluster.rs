@@ -270,7 +270,7 @@ impl Cluster {
         inspector: Option<Inspector>,
     ) -> (RaftInstance, Server) {
         let services = Arc::clone(&instance.raft).services();
-        let mut services = services.into_iter().fold(Server::new(), Server::service);
+        let mut services = Server::from(services);
         if self.lab().observers.needs_traffic() {
             let observers = Arc::clone(&self.lab().observers);
             if inspector.is_some() {
