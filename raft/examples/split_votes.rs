@@ -56,12 +56,12 @@ fn main() {
 }
 
 fn measure_elections(size: usize, reliable: bool) -> ElectionStats {
-    let mut cluster = Cluster::new(size);
+    let cluster = Cluster::new(size);
     cluster.network.reliable(reliable);
     let mut stats = ElectionStats::default();
     for _ in 0..REELECTIONS {
         let (old_leader, old_term) = eventually("a leader", || cluster.current_leader());
-        cluster.disconnect(old_leader);
+        cluster.mesh.disconnect(old_leader);
         let disconnected_at = Instant::now();
         let find_new_leader = || cluster.current_leader().filter(|(_, term)| *term > old_term);
         let (_, new_term) = eventually("a new leader", find_new_leader);
@@ -69,7 +69,7 @@ fn measure_elections(size: usize, reliable: bool) -> ElectionStats {
         stats.failed_elections += new_term - old_term - 1;
         stats.total_leaderless += disconnected_at.elapsed();
         stats.max_leaderless = stats.max_leaderless.max(disconnected_at.elapsed());
-        cluster.connect(old_leader);
+        cluster.mesh.connect(old_leader);
         thread::sleep(MS * 500);
     }
     stats

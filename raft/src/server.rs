@@ -14,9 +14,9 @@ use labrt::thread;
 use crate::persist::Persistent;
 use crate::state::{Signals, State};
 
-/// A Raft server.
-///
-/// The server's methods acquire its lock themselves, so the caller must not hold the lock.
+/// A Raft server. Its methods come from the traits [`Raft`] and [`Snapshots`]. Create a server with
+/// [`Raft::make`] or [`Snapshots::make_with_snapshots`].
+// The server's methods acquire its lock themselves, so the caller must not hold the lock.
 #[derive(Debug)]
 pub struct Server {
     pub(crate) state: Mutex<State>,

@@ -6,12 +6,11 @@ mod common;
 use std::sync::Arc;
 
 use common::{Cluster, MS, eventually, in_simulation, on_both_clocks, poll_with_timeout};
-use contracts::raft::{Command, Config, Persister, Raft};
 use labrpc::Network;
 use labrt::channel::{bounded, unbounded};
 use labrt::thread;
 use labrt::time::Duration;
-use raft::Server;
+use raft::{ApplyMsg, Command, Config, Persister, Raft, Server};
 
 /// Number of seeds with which each test runs on the simulated clock.
 const SEED_COUNT: u64 = 30;
@@ -25,11 +24,11 @@ fn int_command(value: i64) -> Command {
 #[test]
 fn lagging_follower_catches_up_after_reconnecting() {
     in_simulation(SEED_COUNT, || {
-        let mut cluster = Cluster::new(3);
+        let cluster = Cluster::new(3);
         cluster.network.long_delays(true);
         let leader = cluster.wait_for_leader();
         let lost = (leader + 1) % 3;
-        cluster.disconnect(lost);
+        cluster.mesh.disconnect(lost);
         for value in 1..=3000 {
             cluster.server(leader).start(int_command(value)).expect("the leader");
         }
@@ -42,7 +41,7 @@ fn lagging_follower_catches_up_after_reconnecting() {
         let probes = cluster.network.total_bytes() - bytes;
         assert!(probes < 1500, "{probes} bytes in an idle second with an unreachable follower");
 
-        cluster.connect(lost);
+        cluster.mesh.connect(lost);
         // The follower may have increased its term while disconnected, which causes a new election.
         eventually("a leader", || cluster.current_leader());
         cluster.agree(0, 3);
@@ -67,15 +66,14 @@ fn restarted_follower_catches_up_on_a_long_log_within_a_second() {
             (cluster.count_applied(3000, &int_command(3000)) == 2).then_some(())
         });
         cluster.start(late);
-        cluster.connect(late);
         let caught_up = || (cluster.applied_commands(late).len() == 3000).then_some(());
         poll_with_timeout(MS * 1000, caught_up).expect("three messages of 1000 entries are quick");
     });
 }
 
 /// Starts a cluster of a single server, and returns the server once it is the leader.
-fn start_single_server(apply: labrt::channel::Sender<contracts::raft::ApplyMsg>) -> Arc<Server> {
-    let peers = vec![Network::new().make_end("unused")];
+fn start_single_server(apply: labrt::channel::Sender<ApplyMsg>) -> Arc<Server> {
+    let peers = Network::new().mesh(1).ends(0);
     let server = Server::make(Config { peers, me: 0, persister: Persister::new(), apply });
     eventually("a leader", || server.state().1.then_some(()));
     server

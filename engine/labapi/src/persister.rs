@@ -12,15 +12,14 @@ use labrt::sync::Mutex;
 /// the restarted server.
 ///
 /// ```
-/// use labapi::{Persister, decode, encode};
-///
+/// # use labapi::Persister;
 /// let storage = Persister::new();
 /// assert!(storage.load().is_empty());
-/// storage.save(encode(&7_u64));
+/// storage.save([7]);
 ///
 /// let after_crash = storage.copy();
-/// storage.save(encode(&8_u64));
-/// assert_eq!(decode(&after_crash.load()), Some(7_u64));
+/// storage.save([8]);
+/// assert_eq!(*after_crash.load(), [7]);
 /// ```
 #[derive(Clone, Default)]
 pub struct Persister {

@@ -5,14 +5,13 @@
 
 use std::sync::Arc;
 
-use contracts::raft::{ApplyMsg, Command, Config, LogIndex, Persister, Raft, ServerId, Term};
-use labrpc::{Network, Server as Host};
+use labrpc::{Mesh, Network};
 use labrt::channel::{Receiver, unbounded};
 use labrt::sync::Mutex;
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 use labrt::world::{self, End};
-use raft::Server;
+use raft::{ApplyMsg, Command, Config, LogIndex, Persister, Raft, Server, ServerId, Term};
 
 pub(crate) const MS: Duration = Duration::from_millis(1);
 
@@ -39,38 +38,28 @@ fn run(config: world::Config, body: fn()) {
 /// The commands that a server has applied since its last start, in order.
 type AppliedCommands = Arc<Mutex<Vec<Command>>>;
 
+#[derive(Default)]
 struct Member {
     server: Option<Arc<Server>>,
     persister: Persister,
     applied: AppliedCommands,
-    connected: bool,
-    /// This server's client ends, indexed by destination server. They are recreated on each start.
-    client_ends: Vec<labrpc::ClientEnd>,
-    start_count: u32,
 }
 
 /// A Raft cluster whose servers can be crashed, restarted and disconnected.
 pub(crate) struct Cluster {
     pub(crate) network: Network,
+    pub(crate) mesh: Mesh,
     members: Vec<Member>,
 }
 
 impl Cluster {
     /// Creates a cluster of `size` servers, and starts and connects all of them.
     pub(crate) fn new(size: usize) -> Self {
-        let member = |_| Member {
-            server: None,
-            persister: Persister::new(),
-            applied: AppliedCommands::default(),
-            connected: false,
-            client_ends: Vec::new(),
-            start_count: 0,
-        };
-        let members = (0..size).map(member).collect();
-        let mut cluster = Self { network: Network::new(), members };
+        let network = Network::new();
+        let members = (0..size).map(|_| Member::default()).collect();
+        let mut cluster = Self { mesh: network.mesh(size), network, members };
         for id in 0..size {
             cluster.start(id);
-            cluster.connect(id);
         }
         cluster
     }
@@ -83,21 +72,15 @@ impl Cluster {
         0..self.size()
     }
 
-    /// Starts server `id` from its persisted state. The server is not connected to the network yet.
+    /// Starts server `id` from its persisted state, and connects the server.
     pub(crate) fn start(&mut self, id: ServerId) {
-        self.members[id].start_count += 1;
-        let peers: Vec<_> = self.ids().map(|to| self.make_client_end(id, to)).collect();
-        self.members[id].client_ends.clone_from(&peers);
+        let peers = self.mesh.ends(id);
         let (apply, messages) = unbounded();
         let persister = self.members[id].persister.clone();
-        let server = thread::with_server(format!("raft {id}"), || {
+        let server = thread::with_server(self.mesh.name(id), || {
             Server::make(Config { peers, me: id, persister, apply })
         });
-        let mut host = Host::new();
-        for service in Arc::clone(&server).services() {
-            host = host.service(service);
-        }
-        self.network.add_server(server_name(id), host);
+        self.mesh.start(id, Arc::clone(&server).services());
         let member = &mut self.members[id];
         member.server = Some(server);
         member.applied = AppliedCommands::default();
@@ -105,42 +88,12 @@ impl Cluster {
         thread::spawn(move || collect_applied(&messages, &applied));
     }
 
-    /// Creates a disabled client end for calls from server `from` to server `to`.
-    fn make_client_end(&self, from: ServerId, to: ServerId) -> labrpc::ClientEnd {
-        let starts = self.members[from].start_count;
-        let end = self.network.make_end(format!("{from} to {to}, start {starts}"));
-        self.network.connect(end.name(), server_name(to));
-        end
-    }
-
     /// Crashes server `id`. Any state that the crashed server saves afterwards is lost.
     pub(crate) fn crash(&mut self, id: ServerId) {
-        self.disconnect(id);
-        self.network.delete_server(&server_name(id));
+        self.mesh.crash(id);
         let member = &mut self.members[id];
         member.persister = member.persister.copy();
         member.server.take().expect("a running server").kill();
-    }
-
-    pub(crate) fn connect(&mut self, id: ServerId) {
-        self.members[id].connected = true;
-        self.set_links_enabled(id, true);
-    }
-
-    pub(crate) fn disconnect(&mut self, id: ServerId) {
-        self.members[id].connected = false;
-        self.set_links_enabled(id, false);
-    }
-
-    fn set_links_enabled(&self, id: ServerId, enabled: bool) {
-        for other in self.ids() {
-            let is_reachable =
-                self.members[other].server.is_some() && self.members[other].connected;
-            if other == id || is_reachable {
-                self.network.enable(self.members[id].client_ends[other].name(), enabled);
-                self.network.enable(self.members[other].client_ends[id].name(), enabled);
-            }
-        }
     }
 
     pub(crate) fn server(&self, id: ServerId) -> &Arc<Server> {
@@ -150,7 +103,7 @@ impl Cluster {
     /// Returns the ID and term of the connected leader with the highest term, or `None` if no
     /// connected server is a leader.
     pub(crate) fn current_leader(&self) -> Option<(ServerId, Term)> {
-        let connected = self.ids().filter(|id| self.members[*id].connected);
+        let connected = self.ids().filter(|id| self.mesh.is_connected(*id));
         let states = connected.map(|id| (id, self.server(id).state()));
         let mut leaders: Vec<_> = states.filter(|(_, s)| s.1).map(|(id, s)| (s.0, id)).collect();
         leaders.sort_unstable();
@@ -199,10 +152,6 @@ fn collect_applied(messages: &Receiver<ApplyMsg>, applied: &AppliedCommands) {
         applied.push(message.command);
         assert_eq!(message.index as usize, applied.len(), "entries are applied in order");
     }
-}
-
-fn server_name(id: ServerId) -> String {
-    format!("raft {id}")
 }
 
 /// Calls `poll` every 10 ms until it returns a value. Returns `None` if `timeout` expires first.

@@ -44,11 +44,9 @@ impl Command {
     /// and for a string with a character above U+00FF.
     ///
     /// ```
-    /// use labapi::{decode, encode};
-    /// use raft_api::Command;
-    ///
-    /// let command = Command::from(&encode(&("x", 7_u64))[..]);
-    /// assert_eq!(decode(&command.to_bytes().unwrap()), Some(("x", 7_u64)));
+    /// # use raft_api::Command;
+    /// let command = Command::from([0, 7, 255].as_slice());
+    /// assert_eq!(command.to_bytes(), Some(vec![0, 7, 255]));
     /// assert_eq!(Command::from(7).to_bytes(), None);
     /// ```
     pub fn to_bytes(&self) -> Option<Vec<u8>> {

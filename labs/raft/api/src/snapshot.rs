@@ -59,8 +59,7 @@ impl From<Snapshot> for Update {
 /// into a `Config<Updates>`, so a Raft needs only one constructor.
 ///
 /// ```
-/// use raft_api::{Snapshot, Update, Updates};
-///
+/// # use raft_api::{Snapshot, Update, Updates};
 /// let (sender, state_machine) = labrt::channel::unbounded::<Update>();
 /// let updates = Updates::from(sender).reporting(|update| assert_eq!(update.index(), 7));
 ///
@@ -153,12 +152,14 @@ pub trait Snapshots: Raft {
     /// server must also offer [`Raft::services`] to its peers. It must not use the stable storage
     /// itself, because Raft uses that storage.
     ///
+    /// This example is for such a lab. Other programs need neither `labapi` nor `reporting`.
+    ///
     /// ```
     /// use std::sync::Arc;
     ///
     /// use labapi::Env;
     /// use labrt::channel::{self, Receiver};
-    /// use raft_api::{Config, ServerId, Snapshots, Update, Updates};
+    /// # use raft_api::{Config, ServerId, Snapshots, Update, Updates};
     ///
     /// /// Returns the Raft of server `me`, and the updates for its state machine.
     /// fn start_raft<R: Snapshots>(me: ServerId, env: Env<Update>) -> (Arc<R>, Receiver<Update>) {
