@@ -347,11 +347,24 @@ fn installed_grader_unpacks_the_embedded_toolkit() {
     let toolkit = unpacked_toolkit(&dir);
     assert_eq!(fs::read_link(dir.path("my-raft/toolkit")).expect("a link"), toolkit);
     assert!(toolkit.join("labs/harness/src/lib.rs").is_file());
+    assert!(toolkit.join("labrpc/README.md").is_file(), "rustdoc includes this file");
 
     let whole = fs::read(toolkit.join("labs/harness/src/lib.rs")).expect("a file");
     fs::remove_file(toolkit.join("labs/harness/src/lib.rs")).expect("removed");
     installed_grader(&dir, "link my-raft").assert().success();
     assert_eq!(fs::read(toolkit.join("labs/harness/src/lib.rs")).expect("a file"), whole);
+}
+
+#[test]
+fn installed_grader_says_where_the_documentation_of_raft_is() {
+    assert_refused(
+        installed_grader(&TestDir::new(), "docs raft"),
+        96,
+        str![[r#"
+error: cannot build the documentation of `raft`, because the toolkit does not contain that crate. Open `api/raft/index.html` in the release archive, or pass a clone of the repository with `--toolkit DIR`
+
+"#]],
+    );
 }
 
 #[test]

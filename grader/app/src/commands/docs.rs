@@ -10,7 +10,7 @@ use confine::walk::Walk;
 use crate::build::artifacts::{Artifacts, BuildFor};
 use crate::build::{features, rustdoc};
 use crate::cli::{DOCUMENTED_CRATES, DocsArgs};
-use crate::exit::{MACHINE, PASSED, Result, Stop, WRITE_FAILED};
+use crate::exit::{MACHINE, PASSED, Result, SETUP, Stop, WRITE_FAILED};
 use crate::plan::BaseConfig;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
@@ -27,17 +27,28 @@ pub(crate) fn build_docs(args: &DocsArgs, base: &BaseConfig) -> Result<u8> {
         );
         Stop::new(WRITE_FAILED, message)
     };
+    let toolkit = base.toolkit()?;
+    let index = Path::new(&args.name.replace('-', "_")).join("index.html");
+    if !rustdoc::available_crates(&toolkit).contains(&args.name.as_str()) {
+        let message = format!(
+            "cannot build the documentation of `{}`, because the toolkit does not contain that \
+             crate. Open `api/{}` in the release archive, or pass a clone of the repository with \
+             `--toolkit DIR`",
+            args.name,
+            index.display()
+        );
+        return Err(Stop::new(SETUP, message));
+    }
     if let Some(out) = &args.out {
         fs::create_dir_all(out).map_err(|error| write_error(out, error))?;
     }
-    let (toolkit, interrupt) = (base.toolkit()?, Interrupt::listen()?);
+    let interrupt = Interrupt::listen()?;
     // Use the default settings, which exclude the course's crates. A course author needs the
     // documentation most when those crates do not compile.
     let settings = BuildSettings::default();
     let wanted_features = features::mentioned_in(&DOCUMENTED_CRATES.join(" "));
     let artifacts =
         Artifacts::new(BuildFor::OneSubmission(&wanted_features), &toolkit, &settings, &interrupt);
-    let index = Path::new(&args.name.replace('-', "_")).join("index.html");
     let libraries = artifacts.both_sides().map_err(|stop| with_prebuilt_page_hint(stop, &index))?;
     let pages = rustdoc::build_docs(&toolkit, libraries, &interrupt)?;
     let page = args.out.as_ref().unwrap_or(&pages).join(index);

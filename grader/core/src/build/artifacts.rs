@@ -219,8 +219,8 @@ impl<'a> Artifacts<'a> {
     /// Builds `scope`, which includes the suites.
     fn build_suites(&self, scope: BuildScope) -> Result<Prebuilt> {
         let prebuilt = self.build(scope)?;
-        let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
-        if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
+        if self.is_packaged() && self.packaged_crates().is_none() {
+            let (labs, _) = prebuilt.inputs_of(HARNESS);
             // Record the labs whose suites were built. If the write fails, sessions with few runs
             // continue to use isolated runs, which do not need this build.
             let record = self.built_labs_file()?;

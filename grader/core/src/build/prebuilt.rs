@@ -221,19 +221,17 @@ impl Prebuilt {
     /// Returns the libraries of the reference solutions whose servers can share a process.
     pub(super) fn single_process_solutions(&self) -> Vec<PathBuf> {
         // Each feature of the package adds the solution of the same name.
-        let (features, mut solutions) = self.inputs_of(REFERENCE).unwrap_or_default();
+        let (features, mut solutions) = self.inputs_of(REFERENCE);
         solutions.retain(|package, _| features.contains(package) && package != MAPREDUCE);
         solutions.into_values().map(|library| library.file).chain(self.reference.clone()).collect()
     }
 
-    /// Returns the features and the dependencies that `package` was built with, or `None` if it was
-    /// not built.
-    pub(super) fn inputs_of(
-        &self,
-        package: &str,
-    ) -> Option<(&[String], BTreeMap<String, Library>)> {
-        let features = &self.outputs.find_library(package, None)?.features;
-        Some((features, self.lock.dependencies_of(package, &self.outputs)))
+    /// Returns the features that `package` was built with, and those of its dependencies that were
+    /// built. A package that was not built has no features.
+    pub(super) fn inputs_of(&self, package: &str) -> (&[String], BTreeMap<String, Library>) {
+        let library = self.outputs.find_library(package, None);
+        let features = library.map(|library| library.features.as_slice()).unwrap_or_default();
+        (features, self.lock.dependencies_of(package, &self.outputs))
     }
 
     /// Returns a hash of the libraries that submissions are linked to, and of the toolkit's judge.
