@@ -230,7 +230,7 @@ impl Prebuilt {
     /// built. A package that was not built has no features.
     pub(super) fn inputs_of(&self, package: &str) -> (&[String], BTreeMap<String, Library>) {
         let library = self.outputs.find_library(package, None);
-        let features = library.map(|library| library.features.as_slice()).unwrap_or_default();
+        let features = library.map_or_default(|library| library.features.as_slice());
         (features, self.lock.dependencies_of(package, &self.outputs))
     }
 
