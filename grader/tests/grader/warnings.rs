@@ -96,3 +96,15 @@ fn merge_fails_for_denied_warnings_and_rejects_a_shard_that_allowed_them() {
     run_shard("2/2 --deny-warnings");
     merge().code(TESTS_FAILED);
 }
+
+#[test]
+#[ignore = "slow"]
+fn generated_workflow_and_autograder_deny_warnings_if_the_course_does() {
+    let dir = TestDir::new();
+    dir.write("course.toml", "deny-warnings = true\n");
+    let words = "new raft mine --ci github,classroom50 --config course.toml";
+    dir.plain_grader(words).assert().success();
+    for copy in ["mine/ci/course/grader.toml", "mine/classroom50/grader.toml"] {
+        assert!(read(&dir.path(copy)).contains("deny-warnings = true\n"), "{copy}");
+    }
+}
