@@ -182,7 +182,7 @@ impl Mesh {
     fn check_ids(&self, ids: &[usize]) {
         let size = self.0.names.len();
         if let Some(id) = ids.iter().find(|id| **id >= size) {
-            panic!("there is no server {id}. The valid IDs are 0..{size}");
+            panic!("there is no server {id}. An ID must be less than {size}");
         }
     }
 }

@@ -88,7 +88,7 @@ fn restarted_server_stays_in_its_partition_and_loses_its_old_client_ends() {
 }
 
 #[test]
-#[should_panic(expected = "there is no server 3. The valid IDs are 0..3")]
+#[should_panic(expected = "there is no server 3. An ID must be less than 3")]
 fn mesh_partition_panics_on_an_unknown_server() {
     Network::new().mesh(3).partition(&[&[3]]);
 }

@@ -51,7 +51,9 @@ impl Server {
 impl Snapshots for Server {
     fn make_with_snapshots(config: Config<Updates>) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
-        let state = Self::initial_state(me, peers.len(), persister);
+        let servers = peers.len();
+        assert!(me < servers, "`me` is {me}, but it must be an index of the {servers} `peers`");
+        let state = Self::initial_state(me, servers, persister);
         let others = state.others.clone();
         let server = Arc::new(Self::new(state, peers));
         server.spawn("elections", Self::run_elections);

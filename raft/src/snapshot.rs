@@ -20,7 +20,10 @@ impl State {
         if self.killed || snapshot.index <= self.stable.snapshot().index {
             return;
         }
-        let term = self.log().term_at(snapshot.index).expect("an applied entry is in the log");
+        let index = snapshot.index;
+        let Some(term) = self.log().term_at(index) else {
+            panic!("a snapshot has the index {index}, but this server has not applied that index");
+        };
         self.stable.compact(snapshot, term);
     }
 

@@ -10,7 +10,7 @@ use labrpc::Network;
 use labrt::channel::{bounded, unbounded};
 use labrt::thread;
 use labrt::time::Duration;
-use raft::{ApplyMsg, Command, Config, Persister, Raft, Server};
+use raft::{ApplyMsg, Command, Config, Persister, Raft, Server, Snapshot, Snapshots};
 
 /// Number of seeds with which each test runs on the simulated clock.
 const SEED_COUNT: u64 = 30;
@@ -105,4 +105,29 @@ fn killed_server_stops_applying_after_a_full_channel_is_drained() {
         let drained = messages.iter().count();
         assert!(drained <= 256, "{drained} messages after the kill");
     });
+}
+
+/// Starts server `me` of a mesh with one server, calls `misuse` with it, and returns the message of
+/// the resulting failure.
+fn failure_message(me: usize, misuse: fn(&Server)) -> String {
+    let outcome = labrt::world::run(labrt::world::Config::sim(1), move || {
+        let (apply, _applied) = unbounded();
+        let peers = Network::new().mesh(1).ends(0);
+        misuse(&Server::make(Config { me, peers, persister: Persister::new(), apply }));
+    });
+    let failure: Box<dyn std::error::Error> = outcome.returned().expect_err("a panic").into();
+    failure.to_string()
+}
+
+#[test]
+fn server_rejects_an_id_that_is_not_an_index_of_its_peers() {
+    let message = failure_message(1, |_| {});
+    assert!(message.contains("`me` is 1, but it must be an index of the 1 `peers`"), "{message}");
+}
+
+#[test]
+fn server_rejects_a_snapshot_beyond_the_end_of_its_log() {
+    let message =
+        failure_message(0, |server| server.snapshot(Snapshot { index: 2, data: [].into() }));
+    assert!(message.contains("index 2, but this server has not applied that index"), "{message}");
 }

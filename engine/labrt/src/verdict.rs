@@ -188,6 +188,8 @@ pub fn unwritten(message: &str) -> Option<String> {
     })
 }
 
+impl std::error::Error for RuntimeFailure {}
+
 impl fmt::Display for RuntimeFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hint = self.hint.as_deref().cloned();

@@ -80,7 +80,8 @@ pub fn lab_files_for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>>
 /// The settings keys that are copied to an autograder, separated by spaces. These keys affect
 /// grades and do not refer to files.
 const GRADING_KEYS: &str = "build clock count deny-warnings explore go hidden late limits points \
-                            policy results seed session-time suite suite-time-limit suites test tests";
+                            policy results seed session-time suite suite-time-limit suites test \
+                            tests";
 
 /// Returns the entries of the course's settings that are copied to an autograder, or `None` if
 /// there is nothing to copy. A settings file inside a submission belongs to a student, so it is

@@ -118,7 +118,8 @@ impl Updates {
             (Channel::Commands(_), Update::Snapshot(_)) => {
                 panic!(
                     "Raft sent a snapshot to a state machine that never takes snapshots and \
-                     accepts only commands"
+                     accepts only commands. A state machine with snapshots must create its server \
+                     with `make_with_snapshots`"
                 )
             }
         }
