@@ -17,4 +17,9 @@ add_rust "$(</opt/grader/RUST_VERSION)"
 add_linters
 ln -s /opt/grader/grader /usr/local/bin
 install "$toolkit/grader/ci/grade.sh" /usr/local/bin
+
+# Unpacks the judge and all libraries. Every user of the container may use and extend these files.
+install -D -m 644 "$toolkit/grader/build/optimized.toml" "$XDG_DATA_HOME/.cargo/config.toml"
+grader toolkit build --suites
+chmod -R a+rwX "$XDG_DATA_HOME" "$XDG_CACHE_HOME"
 rm -rf "$scratch" /var/lib/apt/lists/*
