@@ -88,3 +88,9 @@ runs:
       run: echo "[Open the HTML report]($REPORT_URL)" >>"$GITHUB_STEP_SUMMARY"
       env:
         REPORT_URL: ${{ steps.upload.outputs.artifact-url }}
+
+    # `grader` writes no report if an input is invalid, for example.
+    - name: Explain the missing report in the summary
+      if: failure() && steps.upload.outcome == 'success' && !steps.upload.outputs.artifact-url
+      shell: bash
+      run: echo "No test was run. The end of the job's log shows why." >>"$GITHUB_STEP_SUMMARY"

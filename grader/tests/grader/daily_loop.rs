@@ -256,6 +256,15 @@ fn run_warns_about_a_variable_of_cargo_test() {
 }
 
 #[test]
+fn run_warns_about_a_misspelled_variable_but_not_about_an_unrelated_one() {
+    let dir = TestDir::new();
+    let command = dir.grader("run steady --quiet").env("GRADER_RPC_LIMT", "5");
+    command.env("GRADER_ARCHIVE_URL", "").env("GRADER_COUNT", "1").assert().success().stderr_eq(
+        "warning: the variable `GRADER_RPC_LIMT` is ignored, [..] `GRADER_RPC_LIMIT`?)\n",
+    );
+}
+
+#[test]
 fn seed_of_a_failed_run_is_not_accepted_as_a_base_seed() {
     let dir = TestDir::new();
     let report = dir.report("run flaky --count 8 --seed 1", FLAKY);

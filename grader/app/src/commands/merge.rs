@@ -55,7 +55,7 @@ pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
         run::publish::save_to_history(&outputs.for_history(&report, &scoring), base);
     }
     write_result.and(print_result)?;
-    Ok(run::report_exit_code(&report))
+    Ok(run::report_exit_code(&report, &shown))
 }
 
 /// Returns an error if one of the shard files `parts` records a failed build. If the build has

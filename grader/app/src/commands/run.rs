@@ -44,6 +44,7 @@ pub(crate) fn run_tests(
 ) -> Result<u8> {
     let start = runner::stall::now();
     cli::warn_of_cargo_variables();
+    cli::warn_of_misspelled_variables();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base)?;
     outputs.write_placeholder();
     base.has_remote_readers = outputs.is_public();
@@ -301,10 +302,13 @@ impl RunCommand<'_> {
         let mut report = self.with_points(report);
         let has_lost_points =
             report.score.as_ref().is_some_and(|marks| marks.score.points < marks.score.of);
-        // If points were lost, add notes that tell the student which files were graded. On a
-        // grading platform, the student cannot ask anybody about this.
-        if has_lost_points {
-            let untested = intake::tested_files::note_on_untested(&self.plan.source);
+        let is_ci_report = self.outputs.is_public() && !self.outputs.gives_points();
+        // Add notes that tell the student which files were graded. A student who has lost points on
+        // a grading platform cannot ask anybody, and the reader of a CI report sees no terminal.
+        if has_lost_points || is_ci_report {
+            let untested = has_lost_points
+                .then(|| intake::tested_files::note_on_untested(&self.plan.source))
+                .flatten();
             for note in self.plan.notes.iter().chain(&untested) {
                 report.add_note(note, Subject::Files);
             }
@@ -330,7 +334,7 @@ impl RunCommand<'_> {
             // from all runs.
             Some(_) if report.interrupted => exit::UNDETERMINED,
             Some(_) => exit::PASSED,
-            None => report_exit_code(report),
+            None => report_exit_code(report, &self.outputs.visible(report, &self.plan.scoring)),
         }
     }
 }
@@ -350,9 +354,12 @@ fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
     }
 }
 
-/// Returns the exit code for the verdict of `report`.
-pub(super) fn report_exit_code(report: &Report) -> u8 {
+/// Returns the exit code for the verdict of `report`. `shown` is the version of the report that the
+/// user sees, which may lack the hidden tests.
+pub(super) fn report_exit_code(report: &Report, shown: &Report) -> u8 {
     match report.verdict() {
+        // The code must not reveal that a hidden test is flaky.
+        TestVerdict::Flaky if shown.verdict() == TestVerdict::Fail => exit::TESTS_FAILED,
         TestVerdict::Pass => exit::PASSED,
         TestVerdict::Fail | TestVerdict::NotImplemented => exit::TESTS_FAILED,
         TestVerdict::Flaky => exit::FLAKY,
