@@ -6,6 +6,7 @@ use protocol::Clock;
 use super::head::Remark;
 use crate::model::{IterationReport, Report};
 use crate::plain_text::sanitize_line;
+use crate::remarks::{Note, Subject};
 use crate::sandbox::Sandbox;
 use crate::score;
 use crate::terminal::iterations::describe_iteration_time;
@@ -39,7 +40,7 @@ pub(super) fn verdict_remarks(report: &Report) -> Vec<Remark> {
     let over_limit = report.iterations.iter().filter(|group| group.over > 0);
     remarks.extend(over_limit.filter_map(|group| time_limit_remark(group, report.clock)));
     let denied = report.denied_session_warnings().into_iter();
-    remarks.extend(denied.map(|warning| Remark::new(true, &format!("Warning: {}", warning.text))));
+    remarks.extend(denied.map(|warning| Remark::new(true, &warning.text)));
     remarks
         .extend(score::explain_points(report).iter().skip(1).map(|text| Remark::new(false, text)));
     remarks
@@ -66,7 +67,9 @@ pub(super) fn notes(report: &Report) -> Vec<Remark> {
             ),
         );
     }
-    report.remarks().for_each(|remark| add(false, remark.text));
+    // The page shows a denied warning above these notes.
+    let is_denied = |note: &Note| report.denies_warnings && note.subject == Subject::Warning;
+    report.remarks().filter(|note| !is_denied(note)).for_each(|note| add(false, note.text));
     notes
 }
 
