@@ -35,7 +35,8 @@ impl Report {
 
 /// Returns a suite that says only whether all hidden tests passed.
 pub(crate) fn for_hidden_tests(is_passed: bool) -> SuiteReport {
-    let message = "at least one hidden test did not pass. The course does not show these tests";
+    let message = "at least one hidden test did not pass, or a suite with hidden tests took too \
+                   long. The course does not show these tests";
     let failure = (!is_passed).then(|| Failure::new(FailureKind::Check, message));
     suite("hidden/tests", "Hidden tests", "All hidden tests must pass.", failure)
 }

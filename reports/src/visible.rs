@@ -61,7 +61,11 @@ pub fn for_public_job(report: &Report, hidden: impl Fn(&str) -> bool) -> Report 
     let mut visible_report = without(report, &hidden);
     let has_failed = |test: &TestReport| test.failed > 0 || test.is_absent();
     let looks_passed = !report.interrupted && visible_report.tests().all(TestReport::is_passed);
-    let is_passed = report.verdict() == TestVerdict::Pass;
+    // A failure of the whole session counts against the hidden tests only if it is not shown.
+    let shows_session_failure = !visible_report.overruns().is_empty()
+        || !visible_report.denied_session_warnings().is_empty();
+    let is_passed = report.verdict() == TestVerdict::Pass
+        || (shows_session_failure && report.tests().all(TestReport::is_passed));
     if report.tests().any(|test| hidden(&test.id) && has_failed(test))
         || (looks_passed && (!is_passed || visible_report.suites.is_empty()))
     {

@@ -126,6 +126,19 @@ fn no_ci_format_shows_the_warning_of_a_hidden_test() {
 }
 
 #[test]
+fn denied_warning_about_the_code_is_not_blamed_on_a_hidden_test() {
+    let mut report = report_with_runs(vec![passed_run(0, 0), passed_run(1, 0)]);
+    report.add_note("a lock is unseen", Subject::Warning);
+    report.denies_warnings = true;
+    let last_id = &report.suites[0].tests[1].id;
+    for hides_all in [false, true] {
+        let shown = visible::for_public_job(&report, |id| hides_all || id == last_id);
+        assert_eq!(shown.verdict(), TestVerdict::Fail);
+        assert!(shown.tests().all(|test| test.verdict == TestVerdict::Pass), "{shown:#?}");
+    }
+}
+
+#[test]
 fn denied_warning_is_shown_once_as_a_failure() {
     let warned = warned_run(0, vec![lost_entry()]);
     let report =

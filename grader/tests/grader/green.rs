@@ -263,7 +263,7 @@ fn merge_gives_every_report_with_the_cause_if_the_submission_builds_in_no_shard(
 #[test]
 fn exit_code_of_a_ci_job_does_not_show_that_a_hidden_test_is_flaky() {
     let dir = TestDir::new();
-    dir.write("course.toml", "hidden = ['^flaky/']\n");
+    dir.write("course.toml", "hidden = ['/flaky$']\n");
     let run = "run steady flaky --count 8 --seed 1 --config course.toml";
     dir.grader(run).env("CI", "true").assert().code(100);
     dir.grader(&format!("{run} --show-hidden")).env("CI", "true").assert().code(120);

@@ -195,7 +195,7 @@ pub struct WorldArgs {
     ///
     /// Examples are a departure from Figure 2 of the Raft paper, and a thread that busy-waits. The
     /// run counts like any other failed run, also if points are awarded. A warning that belongs to
-    /// no single run, such as a slow suite, fails the command but costs no points.
+    /// no single run, such as a slow suite, fails `grader run` but costs no points.
     #[arg(long, env = "GRADER_DENY_WARNINGS", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub deny_warnings: Option<bool>,
