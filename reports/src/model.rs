@@ -45,6 +45,7 @@ pub(crate) fn schema_id() -> String {
 /// six significant digits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts of the JSON format")]
 pub struct Report {
     /// Name and version of the JSON schema. The value is `lab-report/1`.
     pub schema: String,

@@ -296,15 +296,13 @@ fn verdicts_line(painter: Painter, report: &Report) -> String {
     }
     let exceeded = report.iterations.iter().filter(|group| group.over > 0).count() as u64;
     let denied = report.denied_session_warnings().len() as u64;
-    let problems: String =
-        [(exceeded, "suite time limit", "exceeded"), (denied, "warning", "denied")]
-            .into_iter()
-            .filter(|&(number, ..)| number > 0)
-            .map(|(number, noun, verb)| {
-                let message = format!("{} {verb}", plural(number, noun));
-                format!("; {}", painter.paint(TextStyle::Bad, &message))
-            })
-            .collect();
+    let problem = |number: u64, noun: &str, verb: &str| {
+        let message = format!("{} {verb}", plural(number, noun));
+        (number > 0).then(|| format!("; {}", painter.paint(TextStyle::Bad, &message)))
+    };
+    let problems =
+        [problem(exceeded, "suite time limit", "exceeded"), problem(denied, "warning", "denied")];
+    let problems: String = problems.into_iter().flatten().collect();
     format!(
         "{}: {}{problems}; seed {}",
         plural(totals.selected(), "test"),
