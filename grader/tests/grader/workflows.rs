@@ -90,8 +90,8 @@ fn action_and_workflows_of_this_repository_are_valid() {
         ACTION.split_once("\nruns:\n  using: composite\n  steps:\n").expect("steps");
     let (_, inputs) = head.split_once("\ninputs:\n").expect("inputs");
     let names = inputs.lines().filter(|line| line.ends_with(':'));
-    let inputs: String = names.map(|name| format!("    {name} {{type: string}}\n")).collect();
-    let trigger = format!("on:\n  workflow_call:\n    inputs:\n{inputs}");
+    let inputs: Vec<String> = names.map(|name| format!("    {name} {{type: string}}\n")).collect();
+    let trigger = format!("on:\n  workflow_call:\n    inputs:\n{}", inputs.concat());
     let job = format!("jobs:\n  action:\n    runs-on: ubuntu-latest\n    steps:\n{steps}");
     dir.write(".github/workflows/action.yml", &format!("{trigger}{job}"));
 
