@@ -262,7 +262,8 @@ impl Settings {
             &mut class.late_report,
             &mut class.exceptions,
         ];
-        let lists = self.reports.0.values_mut().chain(&mut self.labs).chain(&mut class.earlier);
+        let earlier = class.earlier.iter_mut().flatten().filter(|path| *path != Path::new("none"));
+        let lists = self.reports.0.values_mut().chain(&mut self.labs).chain(earlier);
         paths.into_iter().flatten().chain(lists).for_each(resolve);
     }
 

@@ -2,20 +2,13 @@
 
 use std::path::Path;
 
-use class_import_export::answers::Answers;
-use class_import_export::facts::Facts;
 use reports::Report;
-use reports::class::Topic;
 use reports::class::{self, Class};
 
 use super::history::load_report;
-use crate::class::export::Exports;
-use crate::class::folders::ReportFolders;
-use crate::class::lock::FolderLock;
-use crate::class::plan::importers;
 use crate::class::summary::print_explanations;
-use crate::cli::{ExportArgs, ReportArgs};
-use crate::exit::{CLASS_UNFINISHED, PASSED, Result, SETUP, Stop};
+use crate::cli::ReportArgs;
+use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::outputs::Outputs;
 use crate::plan::BaseConfig;
 use crate::plan::scoring::ScoringRules;
@@ -27,32 +20,24 @@ pub(crate) fn show_report(args: ReportArgs, base: &BaseConfig) -> Result<u8> {
     let folder = Path::new(&args.report);
     if folder.is_dir() {
         let outputs = Outputs::open_from_args(args.outputs, base)?;
-        return show_class(folder, &outputs, args.export, &args.explain, base);
+        return show_class(folder, &outputs, &args.explain);
     }
-    if !args.export.export.is_empty() || !args.explain.is_empty() {
-        let flag = if args.explain.is_empty() { "--export" } else { "--explain" };
-        return Err(Stop::usage(format!(
-            "`{flag}` works only on the results of a whole class. Pass the output folder of \
-             `grader class` instead of a single report"
-        )));
+    if !args.explain.is_empty() {
+        return Err(Stop::usage(
+            "`--explain` works only on the results of a whole class. Pass the output folder of \
+             `grader class` instead of a single report",
+        ));
     }
     let report = load_report(&args.report, base)?;
     let outputs = Outputs::open_from_args(args.outputs, base)?;
     output_saved_report(&report, &outputs, base)
 }
 
-/// Prints the results of the class whose reports are in `folder`. With `--export` or `--explain`,
-/// exports or explains the grades instead.
-fn show_class(
-    folder: &Path,
-    outputs: &Outputs,
-    export: ExportArgs,
-    explain: &[String],
-    base: &BaseConfig,
-) -> Result<u8> {
+/// Prints the results of the class whose reports are in `folder`. With `--explain`, explains the
+/// grades instead.
+fn show_class(folder: &Path, outputs: &Outputs, explain: &[String]) -> Result<u8> {
     let path = folder.display();
-    let _lock = (!export.export.is_empty()).then(|| FolderLock::acquire(folder)).transpose()?;
-    let mut class = Class::read(folder).map_err(|error| {
+    let class = Class::read(folder).map_err(|error| {
         let remedy = "Pass a report file, or the output folder of `grader class`";
         Stop::new(SETUP, format!("{error}. {remedy}"))
     })?;
@@ -62,31 +47,6 @@ fn show_class(
              report format. To convert the report of one submission, pass \
              `{path}/reports/NAME/report.json`"
         )));
-    }
-    if !export.export.is_empty() {
-        let configured_assignment = base.settings.class.assignment.clone();
-        class.assignment = export.assignment.or(class.assignment).or(configured_assignment);
-        let folders = ReportFolders::prepare(folder)?;
-        let mut facts = Facts::read(folder, &[] as &[&Path])?;
-        let answers = Answers::read(folder, &[] as &[&Path], &[])?;
-        let platforms = importers(&export.export);
-        let exports = Exports::generate(&platforms, &mut class, &folders, &facts, &answers)?;
-        folders.write_summary(class::FILE, &class.to_json())?;
-        exports.write(&folders, &mut facts)?;
-        if let Some(lab) = crate::class::term::regraded_earlier_lab(folder) {
-            crate::terminal::warn(&format!(
-                "the earlier lab in `{}` was graded again after this lab, so the grace days may be \
-                 outdated. Run this lab's `grader class` command before you import the grades",
-                lab.display()
-            ));
-        }
-        let has_open_questions =
-            class.questions().iter().any(|(question, _)| question.topic != Topic::Gradebook);
-        return Ok(if has_open_questions || exports.has_questions() {
-            CLASS_UNFINISHED
-        } else {
-            PASSED
-        });
     }
     if !explain.is_empty() {
         return print_explanations(&class, explain).map(|()| PASSED);

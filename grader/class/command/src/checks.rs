@@ -1,38 +1,29 @@
 //! Rejects an invocation in which a likely mistake of the instructor would change many grades.
 //! Examples are a wrong folder, a forgotten table, and late penalties without any submission times.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use class_import_export::member::Member;
 use class_import_export::names;
 use class_import_export::roster::{NO_UPLOAD_MESSAGE, Roster};
-use class_late_work::lateness::days_after;
-use class_late_work::time;
 use class_ledger::decide::Decision;
 use class_ledger::download;
 use class_ledger::grade::Grade;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
-use class_ledger::policy::{Policy, Student};
+use class_ledger::policy::Policy;
 use protocol::cut;
-use reports::class::HandedIn;
-use reports::units::rounded;
 
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
 use crate::journal::RecordedGrades;
 use crate::plan::ClassPlan;
 use crate::publish::is_entry_for_grade;
-use crate::term::{self, Term};
-use crate::terminal;
 
 /// The download must contain at least one of every `MAX_EXPECTED_PER_FOUND` expected submissions.
 /// If it contains fewer, the instructor probably passed the wrong folder.
 const MAX_EXPECTED_PER_FOUND: usize = 4;
-
-/// With fewer students, two labs may have the same hand-graded points by chance.
-const MIN_COPIED_CELLS: usize = 6;
 
 /// Returns whether the current download contains something from `member` that looks like a
 /// submission, even if it is invalid.
@@ -138,46 +129,16 @@ fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &st
     )))
 }
 
-/// Fails if the hand-graded points of `students` are those of an earlier lab. The instructor has
-/// then copied that lab's exceptions file.
-pub(crate) fn check_hand_graded_are_new(students: &[Student], term: &Term) -> Result<()> {
-    let entered = students.iter().filter_map(|student| Some((&student.id, student.hand_graded?)));
-    let entered: BTreeMap<&String, f64> = entered.collect();
-    for lab in term.labs.iter().filter(|_| !entered.is_empty()) {
-        let rows = term::read_summary(&lab.folder)?.submissions;
-        let pairs = rows.iter().filter_map(|row| Some((row.hand_graded?, *entered.get(&row.id)?)));
-        let pairs: Vec<(u64, u64)> =
-            pairs.map(|(old, new)| (old.to_bits(), new.to_bits())).collect();
-        let values: BTreeSet<u64> = pairs.iter().map(|(old, _)| *old).collect();
-        if pairs.len() >= MIN_COPIED_CELLS
-            && values.len() > 2
-            && pairs.iter().all(|(old, new)| old == new)
-        {
-            return Err(Stop::usage(format!(
-                "the exceptions file has the same hand-graded points as the earlier lab `{}`, so \
-                 it seems to be that lab's file. Use a new exceptions file for each lab",
-                lab.display_name
-            )));
-        }
-    }
-    Ok(())
-}
-
 /// Fails if late penalties are configured but no submission time is known. Also fails if a penalty
-/// from an earlier grading would disappear without the instructor's request. Warns about exceptions
-/// for individual students that look like mistakes.
+/// from an earlier grading would disappear without the instructor's request.
 pub(crate) fn check_late_rules(
     decision: &Decision,
     policy: &Policy,
     ledger: &Ledger,
     grades: &RecordedGrades,
-    plan: &ClassPlan,
 ) -> Result<()> {
     check_penalties_are_kept(decision, policy, ledger, grades)?;
-    check_any_time_is_known(decision, policy)?;
-    warn_about_exceptions(policy, plan);
-    warn_about_cancelled_marks(decision, policy);
-    Ok(())
+    check_any_time_is_known(decision, policy)
 }
 
 /// Fails if a late penalty in the earlier `grades` would disappear without the instructor's
@@ -239,70 +200,4 @@ fn check_any_time_is_known(decision: &Decision, policy: &Policy) -> Result<()> {
         ));
     }
     Ok(())
-}
-
-/// Warns about times and points in the exceptions table that look like mistakes.
-fn warn_about_exceptions(policy: &Policy, plan: &ClassPlan) {
-    let students = || policy.students.iter();
-    if policy.late.is_none() && students().any(|student| student.exception.submitted.is_some()) {
-        terminal::warn(
-            "the column `submitted` in the exceptions file is ignored, because grader.toml has no \
-             deadline. To use these times, set `due` under [late]",
-        );
-    }
-    for student in students() {
-        let exception = &student.exception;
-        if let Some((due, _)) =
-            exception.due.as_ref().zip(plan.late.as_ref()).filter(|(due, late)| **due < late.due)
-        {
-            terminal::warn(&format!(
-                "the exception for student `{}` sets the deadline to {}, which is earlier than the \
-                 deadline of the class. Check the column `due` in the exceptions file",
-                student.id,
-                time::shown(due)
-            ));
-        }
-        let hand_graded = student.hand_graded.unwrap_or(0.0);
-        let points = exception.points.unwrap_or(hand_graded) + exception.bonus.unwrap_or(0.0);
-        let maximum = policy.lab_maximum();
-        let beyond_tests = maximum - policy.full_score;
-        if points > maximum {
-            terminal::warn(&format!(
-                "the exception for student `{}` gives {points} points, but the maximum score is \
-                 {maximum}. Check the student's line in the exceptions file",
-                student.id
-            ));
-        } else if beyond_tests > 0.0 && hand_graded > beyond_tests + 0.005 {
-            terminal::warn(&format!(
-                "student `{}` has {hand_graded} hand-graded points, but `maximum` is only {} \
-                 points above the points of the tests. The rest counts as extra credit",
-                student.id,
-                rounded(beyond_tests, 2)
-            ));
-        }
-    }
-}
-
-/// Warns if a submission time in the exceptions table is before the deadline, although the platform
-/// marks the upload as late. The instructor may have waived the penalty, or mistyped the date.
-fn warn_about_cancelled_marks(decision: &Decision, policy: &Policy) {
-    let Some(late) = &policy.late else { return };
-    for grade in &decision.grades {
-        let (Some(counted), student) = (&grade.counted, &policy.students[grade.student]) else {
-            continue;
-        };
-        if let Some(submitted) = &student.exception.submitted
-            && days_after(submitted.timestamp(), &late.due) == 0
-            && let HandedIn { is_late: Some(true), platform: Some(platform), .. } =
-                &counted.handed_in
-        {
-            terminal::warn(&format!(
-                "{platform} marks the upload of `{}` as late, but the exceptions file says that it \
-                 was submitted on time, at {}. No late penalty applies. If that is a mistake, \
-                 correct the column `submitted`",
-                student.id,
-                time::shown(submitted)
-            ));
-        }
-    }
 }

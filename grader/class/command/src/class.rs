@@ -15,6 +15,7 @@ use class_ledger::hand_in::{HandIn, Source};
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
 
+use crate::copied_exceptions::{self, CopiedExceptions};
 use crate::exit::Result;
 use crate::intake::finder::Finder;
 use crate::intake::starter::Starters;
@@ -61,6 +62,7 @@ pub(crate) struct DecidedClass {
     pub(crate) policy: Policy,
     pub(crate) decision: Decision,
     pub(crate) repairs: Repairs,
+    copied: Option<CopiedExceptions>,
 }
 
 impl LoadedClass {
@@ -73,13 +75,6 @@ impl LoadedClass {
         let mut state = ClassState::open(&plan)?;
         let groups_question = canvas_files::restore_groups(&mut plan, &mut state);
         rulings::apply_to_downloads(&plan, &mut state.ledger)?;
-        // A preview (`--no-run`) normally does not save the ledger. With `--take-over`, it must
-        // save the imported ledger. The instructor passes that flag only once, and the answers from
-        // the old grades folder have already been copied.
-        if plan.is_preview && plan.take_over.is_some() {
-            state.save(&plan.out_folder)?;
-            plan.canvas_files.store(&plan.out_folder)?;
-        }
         let finder = Finder::new(plan.lab.clone(), Starters::new(plan.starter.as_deref())?);
         let mut recorder = Recorder::new(finder, &state.facts, &plan.out_folder);
         if check_all_edits {
@@ -141,7 +136,8 @@ impl LoadedClass {
         self.check_graded_are_present(grades)?;
         let repairs = Repairs::open(&self.plan)?;
         let download_doubt = OnceCell::new();
-        let mut decider = Decider { class: self, in_download, repairs, tests, download_doubt };
+        let mut decider =
+            Decider { class: self, in_download, repairs, copied: None, tests, download_doubt };
         old_classes::convert_rows(&mut decider, grades)?;
         let mut class = decider.decide(grades)?;
         if rulings::apply_to_hand_ins(&mut class)? {
@@ -179,6 +175,7 @@ pub(crate) struct Decider<'a> {
     /// The names of the accounts in the current download.
     in_download: BTreeSet<String>,
     repairs: Repairs,
+    copied: Option<CopiedExceptions>,
     tests: TestInfo<'a>,
     /// The question whether the download belongs to another lab. It is determined only once, even
     /// if the grades are computed several times.
@@ -189,9 +186,11 @@ impl Decider<'_> {
     /// Computes the grades, and returns the class with these grades.
     fn decide(mut self, grades: &RecordedGrades) -> Result<DecidedClass> {
         let (policy, decision) = self.update_and_decide(grades)?;
-        let Self { class: LoadedClass { plan, state, recorder, roster, .. }, repairs, .. } = self;
+        let Self {
+            class: LoadedClass { plan, state, recorder, roster, .. }, repairs, copied, ..
+        } = self;
         let plan = Arc::new(plan);
-        Ok(DecidedClass { plan, state, recorder, roster, policy, decision, repairs })
+        Ok(DecidedClass { plan, state, recorder, roster, policy, decision, repairs, copied })
     }
 
     /// Adds the owners of the accounts, the download, the test results and the repairs to the
@@ -207,7 +206,17 @@ impl Decider<'_> {
         if plan.accept_missing {
             policy::withdraw_missing(&roster.members, &mut state.ledger);
         }
-        let policy = policy::build(plan, &roster.members, state, grades)?;
+        let members = &mut roster.members;
+        for (account, name) in self.repairs.record(members, recorder, plan, &mut state.ledger)? {
+            let doubt = self.repairs.unedited_doubt(&name);
+            let is_open = state.answers.answer_to(&doubt, Some(&doubt.id)).is_none();
+            for member in members.iter_mut().filter(|member| member.accounts.contains(&account)) {
+                member.questions.retain(|question| question.id != doubt.id);
+                member.questions.extend(is_open.then(|| doubt.question()));
+            }
+        }
+        let mut policy = policy::build(plan, members, state, grades)?;
+        self.copied = copied_exceptions::remove_unconfirmed(&mut policy, members, plan, state);
         let download_doubt =
             self.download_doubt.get_or_init(|| other_folders::check(plan, state, suites)).clone();
         let policy = Policy { full_score, takes_runs: can_run, download_doubt, ..policy };
@@ -215,8 +224,7 @@ impl Decider<'_> {
         if !can_run {
             state.ledger.keep_tested_uploads();
         }
-        self.repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
-        let decision = decide_until_stable(&policy, state, recorder)?;
+        let decision = decide_until_stable(&policy, self.copied.as_ref(), state, recorder)?;
         Ok((policy, decision))
     }
 }
@@ -224,7 +232,8 @@ impl Decider<'_> {
 impl DecidedClass {
     /// Recomputes the grades after the ledger has changed.
     pub(crate) fn decide_again(&mut self) -> Result<()> {
-        self.decision = decide_until_stable(&self.policy, &mut self.state, &self.recorder)?;
+        let Self { policy, copied, state, recorder, .. } = self;
+        self.decision = decide_until_stable(policy, copied.as_ref(), state, recorder)?;
         Ok(())
     }
 
@@ -248,8 +257,8 @@ impl DecidedClass {
 
     /// Rejects likely mistakes in the late rules and the answers. Then saves the class.
     fn check_and_save(&mut self, grades: &RecordedGrades) -> Result<()> {
-        let Self { plan, state, policy, decision, .. } = &*self;
-        checks::check_late_rules(decision, policy, &state.ledger, grades, plan)?;
+        let Self { state, policy, decision, .. } = &*self;
+        checks::check_late_rules(decision, policy, &state.ledger, grades)?;
         self.save_answers()?;
         self.save()?;
         if !self.plan.is_preview {
@@ -328,17 +337,21 @@ pub(crate) fn record_result(ledger: &mut Ledger, entry: &JournalEntry) {
 /// to apply.
 fn decide_until_stable(
     policy: &Policy,
+    copied: Option<&CopiedExceptions>,
     state: &mut ClassState,
     recorder: &Recorder,
 ) -> Result<Decision> {
     loop {
-        let decision = decide(&state.ledger, policy);
+        let mut decision = decide(&state.ledger, policy);
         let needs = decision.grades.iter().flat_map(|grade| &grade.needs);
         let unread_needs: BTreeSet<&Need> =
             needs.filter(|need| !matches!(need, Need::Run { .. })).collect();
         if !unread_needs.is_empty() {
             recorder.record_needed(&unread_needs, &mut state.ledger)?;
         } else if !answers::record_answers(&decision, policy, &state.answers, &mut state.ledger) {
+            if let Some(copied) = copied {
+                copied.ask(&mut decision, &state.ledger, policy);
+            }
             return Ok(decision);
         }
     }

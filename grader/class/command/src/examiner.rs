@@ -62,7 +62,8 @@ impl Examiner for Environment<'_> {
     }
 
     fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
-        let (tests, scheme, time) = (&plan.tests, &plan.scoring.scheme, plan.submission_time);
+        let tests = &plan.tests;
+        let time = plan.submission_time(catalogue);
         tests.check_time_limit(catalogue, time, "submission-time")?;
         machine::check_jobs(tests.jobs.max_parallel_simulated())?;
         if let Builder::Go(course) = &self.builder {
@@ -71,6 +72,7 @@ impl Examiner for Environment<'_> {
                 .builder
                 .trial_with(tests.environment.clock, tests.jobs.max_parallel_simulated())?;
         }
+        let scheme = &plan.scoring.scheme;
         Proof { environment: self, catalogue, tests, scheme, time_limit: time }.check()
     }
 

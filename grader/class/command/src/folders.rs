@@ -16,7 +16,7 @@
 //! OUT/submissions/              unpacked archives and commits
 //! OUT/repairs/, repairs.json    the instructor's repairs, and their metadata
 //! OUT/edits/                    unpacked folders with edits that could not become repairs
-//! OUT/earlier/                  the summary of the --take-over folder
+//! OUT/earlier/                  the summary and the reports from before the last --regrade
 //! OUT/reports/ann/report.json   the full report, for the instructor
 //! OUT/reports/ann/report.txt
 //! OUT/reports/ann/report.html   the full report in HTML, with --html

@@ -16,8 +16,8 @@ use reports::units::plural;
 use crate::earlier_rows::{self, StudentKeys, StudentRows};
 use crate::exit::Result;
 use crate::plan::ClassPlan;
+use crate::term::nearby::OtherLab;
 use crate::term::{self, EarlierLab, GraceBalance, Term};
-use crate::terminal;
 
 /// One student's use of grace days (days that a student may submit late without a penalty). It
 /// covers the earlier labs that have been read so far.
@@ -45,47 +45,19 @@ impl GraceHistory {
         let latest_with_extra = labs.rfind(|days| days.extra.is_some());
         GraceBalance { used, extra: latest_with_extra.and_then(|days| days.extra).unwrap_or(0) }
     }
-
-    /// Returns whether the student has used too many grace days. The limit is `allowed` plus the
-    /// highest number of extra days that any earlier lab granted to the student.
-    fn is_over_limit(&self, allowed: u64) -> bool {
-        let extra = self.labs.iter().filter_map(|days| days.extra).max().unwrap_or(0);
-        self.balance(|_| true).used > allowed.saturating_add(extra)
-    }
 }
 
 /// Returns the grace days that each of `members` has used in the earlier labs of `term`. Also
 /// records these numbers in `term`, so that a later lab can detect that they have become outdated.
-pub(crate) fn used_grace_days(
-    members: &[Member],
-    term: &mut Term,
-    allowed: u64,
-) -> Result<Vec<GraceSpent>> {
+pub(crate) fn used_grace_days(members: &[Member], term: &mut Term) -> Result<Vec<GraceSpent>> {
     let mut histories = vec![GraceHistory::default(); members.len()];
     let member_keys = earlier_rows::member_keys(members);
-    for lab in &term.labs {
-        if lab.has_grace_days {
-            add_days_of_lab(&mut histories, &member_keys, lab, &term::read_summary(&lab.folder)?);
-        } else {
-            terminal::warn(&format!(
-                "the earlier lab in `{}` was graded without the setting `grace-days`, so no grace \
-                 days are counted for that lab",
-                lab.folder.display()
-            ));
-        }
+    doubt_uncounted_labs(&mut histories, &member_keys, term);
+    for lab in term.labs.iter().filter(|lab| lab.has_grace_days) {
+        add_days_of_lab(&mut histories, &member_keys, lab, &term::read_summary(&lab.folder)?);
     }
-    let students = || members.iter().zip(&histories);
-    let over_limit = students().filter(|(_, history)| history.is_over_limit(allowed));
-    let over_limit_ids: Vec<&str> = over_limit.map(|(member, _)| &*member.id).collect();
-    if !over_limit_ids.is_empty() {
-        terminal::warn(&format!(
-            "these students have used more than the allowed {allowed} grace days in the earlier \
-             labs: {}. Grade the earlier labs again, from the first lab to the last",
-            cut(&over_limit_ids.join(", "))
-        ));
-    }
-    let balances =
-        students().map(|(member, history)| (member.id.clone(), history.balance(|_| true)));
+    let students = members.iter().zip(&histories);
+    let balances = students.map(|(member, history)| (member.id.clone(), history.balance(|_| true)));
     term.stored.grace_before_lab =
         Some(balances.filter(|(_, balance)| *balance != GraceBalance::default()).collect());
     let to_spent = |history: GraceHistory| {
@@ -95,18 +67,30 @@ pub(crate) fn used_grace_days(
     Ok(histories.into_iter().map(to_spent).collect())
 }
 
-/// Marks `spent` as uncertain if the instructor has named no earlier lab, although the report on
-/// late assignments shows one.
-pub(crate) fn with_uncounted_lab(spent: GraceSpent, plan: &ClassPlan, term: &Term) -> GraceSpent {
-    let report = plan.canvas_files.late_uploads.as_ref();
-    let title = report.and_then(|report| report.earlier_assignment.as_ref());
-    let Some(title) = title.filter(|_| !term.stored.states_earlier_labs()) else { return spent };
-    let doubt = GraceDoubt {
-        lab: title.clone(),
-        display_name: title.clone(),
-        problem: GraceProblem::NotCounted,
-    };
-    GraceSpent { doubt: Some(doubt), ..spent }
+/// Marks the history of each student who has used grace days in an earlier lab that is not counted.
+/// The instructor has then probably copied `--earlier` from the previous lab's command or settings.
+fn doubt_uncounted_labs(histories: &mut [GraceHistory], member_keys: &[StudentKeys], term: &Term) {
+    let (counted, uncounted): (Vec<&OtherLab>, Vec<_>) = term
+        .other_labs
+        .iter()
+        .partition(|other| term.labs.iter().any(|lab| lab.folder == other.folder));
+    for lab in uncounted {
+        let is_earlier = lab.stored.gap_to(&term.stored).is_some_and(|gap| gap.is_positive());
+        if !is_earlier || counted.iter().any(|other| other.stored.is_same_lab(&lab.stored)) {
+            continue;
+        }
+        let students = StudentRows::from_summary(&lab.summary);
+        let matching = earlier_rows::match_students(member_keys, &students);
+        for (history, index) in histories.iter_mut().zip(matching.students) {
+            if index.is_some_and(|index| students[index].used_days() > 0) {
+                history.doubt = Some(GraceDoubt {
+                    lab: lab.stored.due.map_or_default(|due| due.to_string()),
+                    display_name: lab.folder.display().to_string(),
+                    problem: GraceProblem::NotCounted,
+                });
+            }
+        }
+    }
 }
 
 /// Adds the grace days of each student in the `summary` of `lab` to `histories`. `member_keys`
@@ -126,44 +110,26 @@ fn add_days_of_lab(
     let students = StudentRows::from_summary(summary);
     let matching = earlier_rows::match_students(member_keys, &students);
     let matched: BTreeSet<usize> = matching.students.iter().flatten().copied().collect();
-    let unmatched = students.iter().enumerate().filter(|(index, student)| {
+    let has_unmatched = students.iter().enumerate().any(|(index, student)| {
         let has_days = student.used_days() > 0 || student.extra_days().is_some();
-        let may_get_days = matching.doubtful.contains(index) && student.is_unsettled();
-        !matched.contains(index) && (has_days || may_get_days)
+        let may_get_days = matching.doubtful.contains(&index) && student.is_unsettled();
+        !matched.contains(&index) && (has_days || may_get_days)
     });
-    let unmatched_ids: Vec<&str> = unmatched.map(|(_, student)| student.id).collect();
-    let doubt_without_row = if unmatched_ids.is_empty() {
-        (summary.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
-    } else {
-        terminal::warn(&format!(
-            "these students used or received grace days in the earlier lab `{name}`, but do not \
-             clearly match one student in this class: {}. If they have other IDs now, pass a \
-             student list with `--list` for both labs",
-            cut(&unmatched_ids.join(", "))
-        ));
+    let doubt_without_row = if has_unmatched {
         Some(doubt(GraceProblem::UnmatchedRows))
+    } else {
+        (summary.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
     };
-    let mut outdated_ids = Vec::new();
     for (history, index) in histories.iter_mut().zip(&matching.students) {
         let Some(student) = index.map(|index| &students[index]) else {
             history.doubt = history.doubt.take().or(doubt_without_row.clone());
             continue;
         };
-        let is_outdated = is_outdated(student, lab, history);
-        outdated_ids.extend(is_outdated.then_some(student.id));
-        if is_outdated || student.is_unsettled() {
+        if is_outdated(student, lab, history) || student.is_unsettled() {
             history.doubt = Some(doubt(GraceProblem::UnderReview));
         }
         let (used, extra) = (student.used_days(), student.extra_days());
         history.labs.push(DaysInLab { lab: lab.number, used, extra });
-    }
-    if !outdated_ids.is_empty() {
-        terminal::warn(&format!(
-            "the earlier lab `{name}` was graded with outdated grace days for these students: {}. \
-             Run that lab's `grader class` command again, and then repeat this command. If a lab \
-             before that one has a new grades folder, pass the new folder with `--earlier`",
-            cut(&outdated_ids.join(", "))
-        ));
     }
 }
 
@@ -190,13 +156,13 @@ pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
     }
     let counted = term.labs.iter().filter(|lab| lab.has_grace_days);
     let names: Vec<String> = counted.map(|lab| format!("`{}`", lab.display_name)).collect();
-    if names.is_empty() && term.stored.states_earlier_labs() {
+    if names.is_empty() {
         text += ". No earlier lab is counted\n";
-    } else if names.is_empty() {
-        text += ". No earlier lab is counted. If students could use grace days before this lab, \
-                 pass the grades folder of the previous lab with `--earlier`\n";
     } else {
         let _ = writeln!(text, ". These earlier labs are counted: {}", names.join(", "));
+    }
+    for lab in term.labs.iter().filter(|lab| !lab.has_grace_days) {
+        let _ = writeln!(text, "`{}` was graded without grace days", lab.display_name);
     }
     for (skipped, preferred) in &term.duplicates {
         let _ = writeln!(
@@ -205,23 +171,6 @@ pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
         );
     }
     Some(text)
-}
-
-/// Returns a warning if students use grace days in `summary`, and the instructor has never stated
-/// which labs came before this one.
-pub(crate) fn describe_missing_earlier_labs(term: &Term, summary: &Class) -> Option<String> {
-    let students = StudentRows::from_summary(summary);
-    let ids: Vec<&str> =
-        students.iter().filter(|student| student.used_days() > 0).map(|rows| rows.id).collect();
-    (!term.stored.states_earlier_labs() && !ids.is_empty()).then(|| {
-        format!(
-            "these students use grace days, but no earlier lab is counted: {}. Their grades are \
-             too high if they already used the days in an earlier lab. Run the command again with \
-             `--earlier` and the previous lab's grades folder. If this is the first lab of the \
-             term, add `--earlier none` once to hide this warning",
-            cut(&ids.join(", "))
-        )
-    })
 }
 
 /// Returns a warning if the grace days in `summary` differ from those in the previous summary,
@@ -246,15 +195,9 @@ pub(crate) fn describe_changes(plan: &ClassPlan, summary: &Class) -> Option<Stri
     if changes.is_empty() {
         return None;
     }
-    let mut text = format!(
+    Some(format!(
         "the grace days of these students have changed: {}. If you have already graded later \
          labs, run their `grader class` commands again, in the order of the labs",
         cut(&changes.join(", "))
-    );
-    if plan.taken_over.is_some() {
-        let out = plan.out_folder.display();
-        let _ =
-            write!(text, ". Pass `--earlier {out}` to the next lab, so that it counts this folder");
-    }
-    Some(text)
+    ))
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anstream::adapter::strip_str;
 use class_import_export::answers::confirmation;
@@ -46,6 +46,8 @@ pub(crate) struct SubmissionGrader<'a> {
     pub(crate) out_folder: &'a std::path::Path,
     pub(crate) examiner: &'a dyn Examiner,
     pub(crate) interrupt: &'a Interrupt,
+    /// The time limit for the tests of one submission.
+    pub(crate) time_limit: Duration,
     /// The progress of the submissions that are currently being graded.
     pub(crate) progress: ActiveSubmissions,
 }
@@ -74,6 +76,8 @@ impl SubmissionGrader<'_> {
                     entry.row = entry.row.with_verdicts(&report);
                     entry.row.status =
                         if report.interrupted { Status::OutOfTime } else { Status::Graded };
+                    entry.exceeded_limit_s =
+                        report.interrupted.then_some(self.time_limit.as_secs());
                     (JSON_REPORT, reports::json::render(&report))
                 }
                 Err(stop) => {
@@ -126,7 +130,7 @@ impl SubmissionGrader<'_> {
         let (order, with_timelines) = (RunOrder::TestByTest, self.plan.html);
         let mut tracker = self.progress.track(row);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
-        let confirmation_budget = Some(self.plan.submission_time);
+        let confirmation_budget = Some(self.time_limit);
         let options = GradeOptions {
             order,
             save_timelines: with_timelines,
@@ -136,7 +140,7 @@ impl SubmissionGrader<'_> {
             ..GradeOptions::default()
         };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
-        if report.interrupted && is_starved(self.plan.submission_time, turn.cancel) {
+        if report.interrupted && is_starved(self.time_limit, turn.cancel) {
             let message = "the submission's tests were suspended or waiting for a CPU most of the \
                            time. Run the command again when the machine is less busy";
             return Err(Stop::new(SETUP, message));
@@ -154,7 +158,7 @@ impl SubmissionGrader<'_> {
     /// affected no test.
     fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
-            let time = grader_base::duration::format(self.plan.submission_time);
+            let time = grader_base::duration::format(self.time_limit);
             return Some(format!(
                 "the tests did not finish within the time limit of {time} (`--submission-time`)"
             ));

@@ -23,6 +23,7 @@
 //! | [`journal`] | the log of test results and of the rows written for each student |
 //! | [`snapshot`], [`copies`] | selects and stores copies of submissions |
 //! | [`removed_rows`], [`results`] | the reports for rows that are gone, and for each result |
+//! | [`regrade`] | sets the test results aside for `--regrade` |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
 //! | [`canvas_files`] | Canvas's roster of groups, and its report on late assignments |
@@ -30,6 +31,7 @@
 //! | [`record`], [`restore`] | records uploads and commits in the ledger, and restores copies |
 //! | [`earlier_rows`] | matches the students to their rows in an earlier lab |
 //! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
+//! | [`copied_exceptions`] | recognizes the exceptions of another lab |
 //! | [`answers`] | applies the instructor's answers |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
@@ -66,6 +68,7 @@ mod answers;
 mod canvas_files;
 mod checks;
 pub mod class;
+mod copied_exceptions;
 mod copies;
 mod downloads;
 mod earlier_rows;
@@ -78,7 +81,7 @@ mod grade;
 mod graded_version;
 pub mod invocation;
 pub mod journal;
-pub mod lock;
+mod lock;
 mod merge;
 mod old_classes;
 mod other_folders;
@@ -91,6 +94,7 @@ mod publish;
 mod questions;
 mod record;
 mod redaction;
+mod regrade;
 mod removed_rows;
 mod repairs;
 mod restore;
@@ -104,7 +108,7 @@ mod state;
 mod stored_keys;
 mod student_view;
 pub mod summary;
-pub mod term;
+mod term;
 mod withdrawal;
 mod writer;
 

@@ -10,7 +10,7 @@ const LOCK_FILE: &str = ".lock";
 
 /// An exclusive lock on a grades folder. The lock is released on drop.
 #[derive(Debug)]
-pub struct FolderLock {
+pub(crate) struct FolderLock {
     file: File,
     folder: PathBuf,
     /// Whether this process created the grades folder.
@@ -20,7 +20,7 @@ pub struct FolderLock {
 impl FolderLock {
     /// Creates `folder` if it does not exist, and locks it. Fails if another process holds the
     /// lock.
-    pub fn acquire(folder: &Path) -> Result<Self> {
+    pub(crate) fn acquire(folder: &Path) -> Result<Self> {
         let path = folder.display();
         let is_new = folder.symlink_metadata().is_err();
         let open = || File::options().append(true).create(true).open(folder.join(LOCK_FILE));

@@ -19,7 +19,7 @@ use grader_core::plan::scoring::ScoringRules;
 use grader_core::plan::select::Coverage;
 use grader_go::plan::course::Course;
 use jiff::tz::TimeZone;
-use protocol::Isolation;
+use protocol::{Catalogue, Isolation};
 use reports::Shard;
 use reports::class::{Class, Platform};
 
@@ -29,12 +29,10 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::SubmissionKind;
 use crate::journal;
 use crate::lock::FolderLock;
+use crate::regrade::EARLIER_FOLDER;
 use crate::rulings::RulingArgs;
 use crate::settings::Settings;
 use crate::workers::DEFAULT_SUBMISSION_TIME;
-
-/// Name of the subfolder of the grades folder that stores the summary of the `--take-over` folder.
-pub(crate) const TAKEN_OVER_FOLDER: &str = "earlier";
 
 /// The resolved flags and settings of one `grader class` invocation.
 #[derive(Debug)]
@@ -78,8 +76,7 @@ pub struct ClassPlan {
     /// The student list, if one was given or stored by an earlier invocation.
     pub(crate) list: Option<List>,
     pub(crate) canvas_files: CanvasFiles,
-    /// The class summary that the previous invocation wrote. Falls back to the summary of the
-    /// `--take-over` folder.
+    /// The class summary that the previous invocation wrote.
     pub(crate) summary: Option<Class>,
     /// The learning platforms to which the grades are exported.
     pub(crate) exports: Vec<&'static Importer>,
@@ -91,12 +88,10 @@ pub struct ClassPlan {
     pub(crate) regraded_students: Vec<String>,
     /// The students whose submissions are copied for the instructor to edit, from `--repair`.
     pub repair: Vec<String>,
-    /// The earlier grades folder whose submissions, answers and repairs are imported, from
-    /// `--take-over`.
-    pub(crate) take_over: Option<PathBuf>,
-    /// The summary of the grades folder that was imported with `--take-over`, in this invocation or
-    /// an earlier one.
-    pub(crate) taken_over: Option<Class>,
+    /// Whether the stored test results may be set aside if their settings differ (`--regrade`).
+    pub(crate) may_regrade: bool,
+    /// The class summary from before the last regrading.
+    pub(crate) before_regrade: Option<Class>,
     /// The shard of the class that this invocation grades.
     pub shard: Shard,
     /// Wall-clock seconds that each submission took in an earlier grading, keyed by row ID. They
@@ -108,6 +103,7 @@ pub struct ClassPlan {
     pub(crate) zone_source: &'static str,
     /// The instructor's exceptions for individual students, such as extensions and bonuses.
     pub(crate) exceptions: Exceptions,
+    pub(crate) has_exceptions_file: bool,
     /// Whether a submission that is missing from the download is treated as not submitted, even if
     /// it was graded before (`--accept-missing`).
     pub(crate) accept_missing: bool,
@@ -128,8 +124,8 @@ pub struct ClassPlan {
     pub(crate) maximum: Option<f64>,
     /// Whether HTML reports are written in addition to the text reports.
     pub(crate) html: bool,
-    /// Wall-clock time limit for the tests of one submission.
-    pub(crate) submission_time: Duration,
+    /// See [`Self::submission_time`].
+    chosen_submission_time: Option<Duration>,
     /// Wall-clock time from the start of the command after which no further submission is started.
     pub(crate) deadline: Option<Duration>,
 }
@@ -160,14 +156,11 @@ fn lab_from_settings(settings: &Settings) -> Result<SubmissionKind> {
     })
 }
 
-/// Returns the folders from `--earlier`, or else from the settings. Returns `None` if neither names
-/// a folder, and an empty list for `--earlier none`.
+/// Returns the folders from `--earlier`, or else from the settings. Returns `None` if neither
+/// specifies the earlier labs, and an empty list for `none`.
 fn earlier_labs(from_flag: Vec<PathBuf>, settings: &Settings) -> Option<Vec<PathBuf>> {
-    match &from_flag[..] {
-        [] => Some(settings.class.earlier.clone()).filter(|folders| !folders.is_empty()),
-        [only] if only.as_os_str() == "none" => Some(Vec::new()),
-        _ => Some(from_flag),
-    }
+    let folders = if from_flag.is_empty() { settings.class.earlier.clone()? } else { from_flag };
+    Some(if folders == [Path::new("none")] { Vec::new() } else { folders })
 }
 
 fn grace_days(
@@ -211,10 +204,10 @@ fn with_defaults(mut args: ClassArgs, settings: &Settings) -> ClassArgs {
     args.groups = args.groups.or_else(|| class.groups.clone());
     args.late_report = args.late_report.or_else(|| class.late_report.clone());
     args.starter.starter = args.starter.starter.or_else(|| settings.starter.clone());
-    if args.export.export.is_empty() {
-        args.export.export.extend(class.export);
+    if args.export.is_empty() {
+        args.export.extend(class.export);
     }
-    args.export.assignment = args.export.assignment.or_else(|| class.assignment.clone());
+    args.assignment = args.assignment.or_else(|| class.assignment.clone());
     args.submission_time = args.submission_time.or(class.submission_time);
     args.deadline = args.deadline.or(class.deadline);
     args
@@ -248,31 +241,6 @@ fn course_files(
     paths.chain(canvas_files.paths()).chain([out]).flat_map(fs::canonicalize).collect()
 }
 
-/// The summaries that earlier invocations wrote.
-struct StoredSummaries {
-    /// The summary in the grades folder.
-    previous: Option<Class>,
-    taken_over: Option<Class>,
-    /// The folder from which `taken_over` was read.
-    taken_over_folder: PathBuf,
-}
-
-impl StoredSummaries {
-    fn read(out: &Path, take_over: Option<&PathBuf>) -> Self {
-        let taken_over_folder = take_over.cloned().unwrap_or_else(|| out.join(TAKEN_OVER_FOLDER));
-        let taken_over = Class::read(&taken_over_folder).ok();
-        Self { previous: Class::read(out).ok(), taken_over, taken_over_folder }
-    }
-
-    /// Returns the student list in the summary of the grades folder `out`, or else the list in the
-    /// summary of the `--take-over` folder.
-    fn list(&self, out: &Path) -> Option<List> {
-        let previous_list = self.previous.as_ref().and_then(|class| List::from_summary(class, out));
-        previous_list
-            .or_else(|| List::from_summary(self.taken_over.as_ref()?, &self.taken_over_folder))
-    }
-}
-
 impl ClassPlan {
     /// Combines the flags with the settings, and locks the grades folder.
     pub fn new(args: ClassArgs, settings: &Settings) -> Result<Self> {
@@ -288,16 +256,17 @@ impl ClassPlan {
         let canvas_files = CanvasFiles::find(
             args.groups,
             args.late_report,
-            &[&out].into_iter().chain(&args.take_over).chain(&args.merge),
+            &[&out].into_iter().chain(&args.merge),
         );
         let lock = FolderLock::acquire(&out)?;
         let lab = lab_from_settings(settings)?;
-        let stored = StoredSummaries::read(&out, args.take_over.as_ref());
+        let summary = Class::read(&out).ok();
+        let stored_list = || List::from_summary(summary.as_ref()?, &out);
+        let list = args.list.as_deref().map(List::read).transpose()?.or_else(stored_list);
         let input_paths = [&args.list, &args.exceptions, &args.starter.starter];
         let course_files = course_files(input_paths, settings, &canvas_files, &out);
         let folders = [&out].into_iter().chain(&args.merge);
-        let (calendar, zone_source) =
-            resolve_calendar(settings, folders, stored.taken_over.as_ref())?;
+        let (calendar, zone_source) = resolve_calendar(settings, folders, summary.as_ref())?;
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
@@ -323,30 +292,31 @@ impl ClassPlan {
             explain: args.explain,
             rulings: RulingArgs::new(args.use_submission, args.ignore, args.withdraw),
             is_preview,
-            list: args.list.as_deref().map(List::read).transpose()?.or_else(|| stored.list(&out)),
-            summary: stored.previous.or_else(|| stored.taken_over.clone()),
+            list,
+            summary,
+            before_regrade: Class::read(&out.join(EARLIER_FOLDER)).ok(),
             canvas_files,
             out_folder: out,
             is_out_chosen: args.out.is_some(),
-            exports: importers(&args.export.export),
-            assignment: args.export.assignment,
+            exports: importers(&args.export),
+            assignment: args.assignment,
             only: args.only,
             regraded_students: args.again,
             repair: args.repair,
-            take_over: args.take_over,
-            taken_over: stored.taken_over,
+            may_regrade: args.regrade,
             shard,
             durations_s: args.costs.as_deref().map(read_durations).transpose()?.unwrap_or_default(),
             merge: args.merge,
             zone_source,
             maximum: maximum(settings, exceptions.as_ref())?,
+            has_exceptions_file: exceptions.is_some(),
             exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
             tests,
             seed_given: seed.is_some(),
             scoring,
             html: args.html.unwrap_or(class.html),
-            submission_time: args.submission_time.map_or(DEFAULT_SUBMISSION_TIME, |span| span.0),
+            chosen_submission_time: args.submission_time.map(|span| span.0),
             deadline: args.deadline.map(|span| span.0),
         })
     }
@@ -369,12 +339,17 @@ impl ClassPlan {
             ("policy", environment.policy.to_string()),
             ("limits", environment.limits.to_string()),
             ("vlevel", environment.vlevel.to_string()),
-            ("submission-time", grader_base::duration::format(self.submission_time)),
         ];
         let isolation = (environment.isolation != Isolation::Full)
             .then(|| ("isolation", environment.isolation.to_string()));
         let settings = settings.into_iter().chain(isolation).chain(build_settings);
         reports::terms::from(settings)
+    }
+
+    /// Returns the wall-clock time limit for the tests of one submission.
+    pub(crate) fn submission_time(&self, catalogue: &Catalogue) -> Duration {
+        let default = || self.tests.generous_time(catalogue).max(DEFAULT_SUBMISSION_TIME);
+        self.chosen_submission_time.unwrap_or_else(default)
     }
 
     /// Returns the name of the time zone of the class, or `None` if the class has no due date.
@@ -397,7 +372,7 @@ fn recorded_zone(folder: &Path) -> Option<String> {
 }
 
 /// Returns the importers for the platforms in `gradebooks`, which come from a flag or a setting.
-pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
+fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
     let importer = |gradebook: &cli::Gradebook| match gradebook {
         cli::Gradebook::Canvas => const { platforms::importer(Platform::Canvas) },
         cli::Gradebook::Moodle => const { platforms::importer(Platform::Moodle) },
@@ -409,14 +384,14 @@ pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
 }
 
 /// Returns the calendar of the class, and a phrase that explains where its time zone comes from.
-/// The grades `folders` and the `taken_over` class may have recorded a time zone.
+/// The grades `folders` and the previous `summary` may have recorded a time zone.
 fn resolve_calendar<'a>(
     settings: &Settings,
     folders: impl Iterator<Item = &'a PathBuf>,
-    taken_over: Option<&Class>,
+    summary: Option<&Class>,
 ) -> Result<(Calendar, &'static str)> {
     let zones = folders.filter_map(|folder| recorded_zone(folder));
-    let zones = zones.chain(taken_over.and_then(|class| class.time_zone.clone()));
+    let zones = zones.chain(summary.and_then(|class| class.time_zone.clone()));
     let (zone, source) = resolve_time_zone(settings, zones)?;
     Ok((Calendar { zone, order: settings.late.date_order }, source))
 }

@@ -21,8 +21,9 @@ use reports::score::Score;
 use crate::exit::{Result, Stop};
 use crate::journal::{self, RecordedGrades};
 use crate::plan::ClassPlan;
+use crate::regrade::EARLIER_FOLDER;
 use crate::state::ClassState;
-use crate::{checks, grace, old_classes};
+use crate::{grace, old_classes};
 
 /// Records the current owners of each account in `ledger`. An account is the name under which
 /// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
@@ -126,7 +127,6 @@ pub(crate) fn build(
     let students = build_students(plan, members, state, grades)?;
     move_statements_to_current_ids(members, &mut state.ledger);
     old_classes::remember_maxima(&students, grades, &mut state.ledger);
-    checks::check_hand_graded_are_new(&students, &state.term)?;
     let groups_doubt =
         plan.canvas_files.groups.as_ref().and_then(|_| groups::contradiction(members));
     let is_roster_trusted = is_roster_trusted(groups_doubt.as_ref(), &state.ledger);
@@ -170,10 +170,9 @@ fn build_students(
     if let Some(report) = &plan.canvas_files.late_uploads {
         report.complete(members, &mut listings);
     }
-    let used_grace =
-        plan.grace_days.map(|allowed| grace::used_grace_days(members, &mut state.term, allowed));
+    let used_grace = plan.grace_days.map(|_| grace::used_grace_days(members, &mut state.term));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
-    let earlier_scores = scores_only_in_taken_over(plan, grades);
+    let earlier_scores = scores_only_before_regrade(plan, grades);
     let mut students = Vec::with_capacity(members.len());
     for (member, listing) in members.iter().zip(listings) {
         let id_prefix = format!("{}/", member.id);
@@ -197,11 +196,7 @@ fn build_students(
                 .unwrap_or_default(),
             has_exception_line: exceptions::for_submission(&exceptions, &member.id).is_some(),
             exceptions_by_folder: folder_exceptions.collect(),
-            grace: grace::with_uncounted_lab(
-                used_grace.next().unwrap_or_default(),
-                plan,
-                &state.term,
-            ),
+            grace: used_grace.next().unwrap_or_default(),
             extra_grace_days: extras().filter_map(|extras| extras.grace_days).max(),
             hand_graded: extras().find_map(|extras| extras.hand_graded),
             earlier_score: earlier_scores.get(&*member.id).copied(),
@@ -211,13 +206,13 @@ fn build_students(
     Ok(students)
 }
 
-/// Returns the scores above 0 from the `--take-over` folder whose rows have no submission in
+/// Returns the scores above 0 from before the last regrading whose rows have no submission in
 /// `grades`, keyed by row ID.
-fn scores_only_in_taken_over<'a>(
+fn scores_only_before_regrade<'a>(
     plan: &'a ClassPlan,
     grades: &RecordedGrades,
 ) -> BTreeMap<&'a str, Score> {
-    let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
+    let earlier_rows = plan.before_regrade.iter().flat_map(|class| &class.submissions);
     let is_only_in_earlier = |row: &&Row| {
         row.progress() != Status::NoSubmission
             && row.score.points > 0.0
@@ -313,14 +308,16 @@ fn checked_exceptions(
              `grace-days` under [late] in grader.toml. The value may be 0",
         ));
     }
-    if plan.late.is_none() && exceptions.values().any(|exception| exception.due.is_some()) {
+    let has_time = |exception: &Exception| exception.due.is_some() || exception.submitted.is_some();
+    if plan.late.is_none() && exceptions.values().any(has_time) {
         return Err(Stop::usage(
-            "the exceptions file has a column `due`, but the class has no deadline. Set `due` \
-             under [late] in grader.toml",
+            "the exceptions file has a column `due` or `submitted`, but the class has no deadline. \
+             Set `due` under [late] in grader.toml, or remove that column",
         ));
     }
-    let taken_over = plan.take_over.as_deref().map(journal::read_grades).transpose()?;
-    let earlier_entries = grades.rows().chain(taken_over.iter().flat_map(RecordedGrades::rows));
+    let before_regrade = journal::read_grades(&plan.out_folder.join(EARLIER_FOLDER))?;
+    let not_regraded = before_regrade.rows().filter(|entry| grades.get(&entry.row.id).is_none());
+    let earlier_entries = grades.rows().chain(not_regraded);
     let exception_ids =
         earlier_entries.filter(|entry| entry.is_exception).map(|entry| &entry.row.id);
     let previous_ids = plan

@@ -35,7 +35,8 @@ pub(crate) fn attach_to_row(row: Row, mut questions: Vec<Question>) -> Row {
     row.with_questions(questions)
 }
 
-/// Returns the command-line arguments of this process without the `ONE_OFF_FLAGS` and their values.
+/// Returns the command-line arguments of this process without `--regrade`, and without the
+/// `ONE_OFF_FLAGS` and their values.
 fn repeatable_args() -> Vec<OsString> {
     let (mut kept_args, mut args) = (Vec::new(), std::env::args_os());
     while let Some(arg) = args.next() {
@@ -43,6 +44,7 @@ fn repeatable_args() -> Vec<OsString> {
         match ONE_OFF_FLAGS.iter().find(|flag| flag.as_bytes() == name) {
             Some(flag) if arg == *flag => drop(args.next()),
             Some(_) => {}
+            None if arg == "--regrade" => {}
             None => kept_args.push(arg),
         }
     }

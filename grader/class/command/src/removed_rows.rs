@@ -16,8 +16,12 @@ use crate::files::folder_name;
 use crate::folders::LEDGER_FOLDER;
 use crate::journal::RecordedGrades;
 
+pub(crate) fn archive_root(out: &Path) -> PathBuf {
+    out.join(LEDGER_FOLDER).join("former-rows")
+}
+
 fn archive_folder(out: &Path, id: &str) -> PathBuf {
-    out.join(LEDGER_FOLDER).join("former-rows").join(folder_name(id))
+    archive_root(out).join(folder_name(id))
 }
 
 /// Returns the folder that contains the reports of the row `id` in the grades folder `out`, whether

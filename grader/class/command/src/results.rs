@@ -30,7 +30,11 @@ pub(crate) const LOGS_FOLDER: &str = "logs";
 /// reports are stored there while no summary row displays the result.
 pub(crate) fn storage_folder(out: &Path, account: &str, digest: &str) -> PathBuf {
     let name = format!("{:016x}", xxh3_64(format!("{account}\0{digest}").as_bytes()));
-    out.join(LEDGER_FOLDER).join("results").join(name)
+    storage_root(out).join(name)
+}
+
+pub(crate) fn storage_root(out: &Path) -> PathBuf {
+    out.join(LEDGER_FOLDER).join("results")
 }
 
 /// Returns the [`storage_folder`] for the test result in `entry`.

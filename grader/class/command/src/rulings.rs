@@ -21,7 +21,6 @@ use crate::class::DecidedClass;
 use crate::exit::{Result, Stop};
 use crate::plan::ClassPlan;
 use crate::row_lookup::{find_row_ids, named_rows};
-use crate::terminal;
 
 /// Minimum number of characters that identify a commit. This is the length of git's short IDs.
 const MIN_COMMIT_CHARS: usize = 7;
@@ -162,7 +161,7 @@ pub(crate) fn apply_to_hand_ins(class: &mut DecidedClass) -> Result<bool> {
             result.map_err(|problem| action.error(value, &problem))?;
         }
     }
-    warn_about_partners(class, &chosen);
+    choose_for_partners(class, &chosen);
     Ok(has_any)
 }
 
@@ -265,7 +264,7 @@ fn apply(
         Action::Withdraw => {
             let covering = ledger.ignore_order(&id.account, hand_in).cloned();
             let exists = ledger.withdraw(now, |order| match order {
-                Order::Use { student: owner, hand_in, .. } => owner.is(student) && hand_in == id,
+                Order::Use { hand_in, .. } => hand_in == id,
                 Order::Ignore { hand_ins, .. } => {
                     hand_ins.contains(id) || Some(order) == covering.as_ref()
                 }
@@ -279,32 +278,20 @@ fn apply(
     Ok(())
 }
 
-/// Warns if the instructor chose a submission with `--use` for one student, but a team partner is
-/// graded on different work. `chosen` contains pairs of a student's index and the chosen
-/// submission.
-fn warn_about_partners(class: &DecidedClass, chosen: &[(usize, HandInId)]) {
-    let ledger = &class.state.ledger;
+/// Applies each `chosen` submission to the partners who were graded on the same submission as the
+/// student. `chosen` contains pairs of a student's index and a submission. A partner who has an
+/// entry in `chosen` keeps that entry.
+fn choose_for_partners(class: &mut DecidedClass, chosen: &[(usize, HandInId)]) {
+    let DecidedClass { decision, policy, state, .. } = class;
+    let graded = |student: usize| {
+        let grade = decision.grades.iter().find(|grade| grade.student == student)?;
+        Some(&grade.counted.as_ref()?.hand_in)
+    };
     for (index, id) in chosen {
-        let student = &class.policy.students[*index];
-        let Some(hand_in) = ledger.hand_in(id) else { continue };
-        for grade in &class.decision.grades {
-            let partner = &class.policy.students[grade.student];
-            let is_partner = partner.accounts.iter().any(|name| student.accounts.contains(name));
-            let has_same_work =
-                grade.package().is_some_and(|counted| counted.work.digest == hand_in.work().digest);
-            if is_partner
-                && partner.accounts.contains(&id.account)
-                && !has_same_work
-                && ledger.choice_for(partner).is_none()
-            {
-                let value = format!("{}={}", partner.id, hand_in.label(&id.account));
-                terminal::warn(&format!(
-                    "your choice applies to `{}`, but not to the partner `{}`. To grade the same \
-                     submission for the partner, add `{}`",
-                    student.id,
-                    partner.id,
-                    replay::line(["--use", &value])
-                ));
+        for &partner in policy.students.indices_for(&id.account) {
+            let has_own_choice = chosen.iter().any(|(other, _)| *other == partner);
+            if !has_own_choice && graded(partner) == graded(*index) {
+                state.ledger.rule_use(&policy.students[partner], id, Timestamp::now());
             }
         }
     }

@@ -153,6 +153,7 @@ impl JobRunner<'_> {
             out_folder: out,
             examiner: self.examiner,
             interrupt,
+            time_limit: self.workers.time_limit,
             progress: ActiveSubmissions::default(),
         };
         let mut error_code = None;

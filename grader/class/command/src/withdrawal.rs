@@ -1,6 +1,8 @@
 //! Withdraws test results that must not be used. Each withdrawal is written to the journal, so the
 //! next invocation tests the submission again even if this invocation is interrupted.
 
+use std::time::Duration;
+
 use reports::class::{Status, Topic};
 use reports::units::plural;
 
@@ -13,16 +15,18 @@ use crate::signals::Interrupt;
 use crate::terminal;
 
 /// Discards stored test results, so that the submissions are tested again. A result is discarded in
-/// three cases:
+/// four cases:
 /// - The instructor requested a new test with `--again`.
 /// - A failure may not be the submission's fault, for example because a test ended without a
 ///   verdict. The instructor has not yet answered the question about this failure.
+/// - The submission ran out of time, and `time_limit` is higher than the limit that it had.
 /// - An earlier version of the grader gave 0 points, but the submission now builds and starts.
 pub(crate) fn withdraw_results(
     class: &mut DecidedClass,
     selection: &RowSelection,
     examiner: &dyn Examiner,
     interrupt: &Interrupt,
+    time_limit: Duration,
     journal: &mut Journal,
 ) -> Result<()> {
     let is_other_version = journal.other_grader().is_some();
@@ -40,7 +44,9 @@ pub(crate) fn withdraw_results(
 
         let is_undetermined =
             grade.questions.iter().any(|question| question.topic == Topic::Undetermined);
-        if selection.retest_ids.contains(&grade.row) || (is_undetermined && !is_other_version) {
+        let has_more_time = entry.exceeded_limit_s.is_some_and(|old| old < time_limit.as_secs());
+        let may_finish_now = (is_undetermined || has_more_time) && !is_other_version;
+        if selection.retest_ids.contains(&grade.row) || may_finish_now {
             ledger.account_mut(account).results.clear();
             let row = journal.grades.get(&grade.row).filter(|row| row.is_same_result(&entry));
             journal.add(JournalEntry { digest: String::new(), ..row.unwrap_or(&entry).clone() })?;

@@ -98,12 +98,12 @@ pub struct ClassArgs {
     /// Give the same value as for the ruling.
     #[arg(long, value_name = "WHAT", conflicts_with = "no_run")]
     pub withdraw: Vec<String>,
-    /// Grades folders of earlier labs, for counting grace days
+    /// Grades folders of earlier labs, required if the course has grace days
     ///
     /// Grace days are late days without a penalty, which each student has for the whole term. The
     /// days that a student used in these labs are not available for this lab. It is enough to name
     /// the previous lab, because the labs that it counted are counted too. `grader` remembers the
-    /// folders, so you need this option only once. `--earlier none` makes `grader` forget them.
+    /// folders, so you need this option only once. For the first lab, pass `--earlier none`.
     #[arg(long, value_name = "DIR", value_delimiter = ',')]
     pub earlier: Vec<PathBuf>,
     /// Answer a question about a grade that is under review
@@ -119,13 +119,12 @@ pub struct ClassArgs {
     /// `grader class` command. The copy is then graded instead of the student's upload.
     #[arg(long, value_name = "ID")]
     pub repair: Vec<String>,
-    /// Reuse the answers and repairs from an earlier grades folder
+    /// Test the whole class again if the tests, limits or `grader` have changed
     ///
-    /// Use this option when you regrade the same assignment into a new --out folder. It also copies
-    /// the stored uploads, the list of students and the history of exports. The earlier folder is
-    /// not changed.
-    #[arg(long, value_name = "DIR")]
-    pub take_over: Option<PathBuf>,
+    /// The stored uploads, your answers and your repairs still apply. The old summary and reports
+    /// move to the subfolder `earlier` of the grades folder.
+    #[arg(long)]
+    pub regrade: bool,
     /// The option that selects a shard of the class.
     #[command(flatten)]
     pub shard: ShardArgs,
@@ -152,10 +151,11 @@ pub struct ClassArgs {
     #[arg(long, env = "GRADER_CLASS_HTML", hide_env_values = true)]
     #[arg(num_args = 0, default_missing_value = "true", value_parser = BoolishValueParser::new())]
     pub html: Option<bool>,
-    /// Time limit for all tests of one submission [default: 10m]
+    /// Time limit for all tests of one submission
     ///
-    /// Tests that have not run within this time give no points. Write the time as `90s`, `10m` or a
-    /// number of seconds.
+    /// The default is 10 seconds for each planned run, and at least 10 minutes. A submission that
+    /// runs out of time is under review, and is tested again if you raise the limit. Write the time
+    /// as `90s`, `10m` or a number of seconds.
     #[arg(long, env = "GRADER_SUBMISSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
     pub submission_time: Option<TimeSpan>,
@@ -174,9 +174,18 @@ pub struct ClassArgs {
     /// "no submission".
     #[arg(long)]
     pub accept_missing: bool,
-    /// The options for exporting grades to a course platform.
-    #[command(flatten)]
-    pub export: ExportArgs,
+    /// Export the grades for this course platform
+    ///
+    /// This writes a file such as `canvas.csv` to the grades folder, and a zip file with feedback
+    /// for the students. Pass the platform's own gradebook or worksheet with --list.
+    #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
+    pub export: Vec<Gradebook>,
+    /// Title or ID of the Canvas assignment that gets the grades
+    ///
+    /// You can omit this option if the gradebook contains only one assignment, and that assignment
+    /// has no grades yet.
+    #[arg(long, value_name = "NAME")]
+    pub assignment: Option<String>,
     /// The option that specifies the starter package.
     #[command(flatten)]
     pub starter: StarterArgs,
@@ -186,24 +195,6 @@ pub struct ClassArgs {
     /// The options that select the tests and control how they are run.
     #[command(flatten)]
     pub tests: TestArgs,
-}
-
-/// The options for exporting the grades of a class to a course platform.
-#[derive(Debug, Args)]
-pub struct ExportArgs {
-    /// Export the grades of a class for this course platform
-    ///
-    /// This writes a file such as `canvas.csv` to the grades folder, and a zip file with feedback
-    /// for the students. The class must be graded with the platform's own gradebook or worksheet as
-    /// its list of students (`grader class --list`).
-    #[arg(long, value_name = "PLATFORM", value_delimiter = ',')]
-    pub export: Vec<Gradebook>,
-    /// Title or ID of the Canvas assignment that gets the grades
-    ///
-    /// You can omit this option if the gradebook contains only one assignment, and that assignment
-    /// has no grades yet.
-    #[arg(long, value_name = "NAME")]
-    pub assignment: Option<String>,
 }
 
 /// The option that specifies the starter package.

@@ -45,7 +45,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub use audit::AuditArgs;
 pub use bench::BenchArgs;
 pub use check::CheckArgs;
-pub use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs, UploadSelection};
+pub use class::{ClassArgs, Gradebook, StarterArgs, UploadSelection};
 pub use cluster::{ClusterArgs, ClusterService};
 pub use docs::{DOCUMENTED_CRATES, DocsArgs};
 pub use doctor::{DoctorArgs, LanguageName};

@@ -18,14 +18,11 @@ pub struct ReportArgs {
     /// `latest` (see `grader history`), or a grades folder that `grader class` wrote.
     #[arg(value_name = "REPORT")]
     pub report: String,
-    /// The options for exporting the grades of a class.
-    #[command(flatten)]
-    pub export: super::ExportArgs,
     /// Explain the grades of these students (for a grades folder)
     ///
     /// For each upload or commit, the output shows its time, its points, and whether it determines
     /// the grade. No tests are run.
-    #[arg(long, value_name = "ID", conflicts_with = "export")]
+    #[arg(long, value_name = "ID")]
     pub explain: Vec<String>,
     /// The options that select report formats. Without them, the report is printed to the terminal.
     #[command(flatten)]

@@ -29,8 +29,10 @@ impl LatePenalty {
     /// is on time, or if its lateness is unknown.
     ///
     /// # Errors
-    /// Fails if `[late]` is set and either the metadata is invalid or no due date is known.
+    /// Fails if `[late]` has grace days. Also fails if `[late]` is set, and either the metadata is
+    /// invalid or no due date is known.
     pub(super) fn compute(results: Option<&Path>, settings: &LateSettings) -> Result<Option<Self>> {
+        settings.reject_grace_days()?;
         if matches!(settings, LateSettings { due: None, days: None, penalty: None, .. }) {
             return Ok(None);
         }

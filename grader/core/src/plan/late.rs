@@ -6,7 +6,6 @@ use jiff::ZonedDateTime;
 
 use crate::exit::{Result, Stop};
 use crate::settings::LateSettings;
-use crate::terminal;
 
 impl LateSettings {
     /// Resolves the `due` setting to a point in time, using `calendar`. Returns `None` if `due` is
@@ -20,16 +19,30 @@ impl LateSettings {
         })
     }
 
+    /// Returns an error if grace days are set. An autograder grades a single upload, so it cannot
+    /// know how many days the student has used in earlier labs.
+    pub fn reject_grace_days(&self) -> Result<()> {
+        if self.grace_days.is_none() && self.grace_days_per_lab.is_none() {
+            return Ok(());
+        }
+        Err(Stop::usage(
+            "an autograder cannot apply `grace-days`, because it does not know the earlier labs. \
+             Give the autograder a settings file without the table [late], and compute the final \
+             grades with `grader class`",
+        ))
+    }
+
     /// Returns the late-penalty rules for the deadline `due`, or `None` if there is no deadline.
-    /// Returns an error if `days` or `penalty` is set without a deadline.
+    /// Returns an error if `days` or `penalty` is set without a deadline, or if `penalty` seems to
+    /// be a fraction instead of a percentage.
     pub fn rules(&self, due: Option<ZonedDateTime>) -> Result<Option<Late>> {
         let penalty = self.penalty.map(|percent| percent.0);
         if let Some(percent) = penalty.filter(|percent| *percent > 0.0 && *percent < 1.0) {
             let intended = reports::units::rounded(percent * 100.0, 6);
-            terminal::warn(&format!(
-                "`penalty = {percent}` under [late] deducts only {percent} % per day. To deduct \
+            return Err(Stop::usage(format!(
+                "`penalty = {percent}` under [late] would deduct only {percent} % per day. To deduct \
                  {intended} %, set `penalty = {intended}`"
-            ));
+            )));
         }
         Ok(Late::new(due, self.days, penalty)?)
     }

@@ -386,6 +386,21 @@ impl TestPlan {
         explores.then(|| self.explore.unwrap_or(ExploreLimit::DEFAULT))
     }
 
+    /// Returns a time in which even a slow correct solution finishes the selected tests of
+    /// `catalogue`.
+    pub fn generous_time(&self, catalogue: &Catalogue) -> Duration {
+        /// This is about twice the time that a run of the slowest suite takes in Java.
+        const SECONDS_PER_RUN: u64 = 10;
+        let time_for = |runs: u64| Duration::from_secs(runs.saturating_mul(SECONDS_PER_RUN));
+        let suites = self.selection.apply(catalogue).unwrap_or_default();
+        let tests: u64 = suites.iter().map(|suite| suite.tests.len() as u64).sum();
+        let exploration = self.exploration_limit(catalogue).map_or_default(|limit| match limit {
+            ExploreLimit::Time(time) => time,
+            ExploreLimit::Runs(runs) => time_for(runs),
+        });
+        time_for(tests.saturating_mul(self.count)).saturating_add(exploration)
+    }
+
     /// Returns an error if the exploration alone would use up `time_limit`, the time for all tests.
     /// `option` is the name of the option that sets this limit.
     pub fn check_time_limit(

@@ -299,9 +299,9 @@ pub struct ClassSettings {
     /// The e-mail addresses or names that your staff use in commits. A staff commit does not make a
     /// student's work late, because `grader` gives the commit the time of the work that it changes.
     pub staff: Vec<String>,
-    /// See `--earlier`. If this list contains the grades folder of the current lab, `grader` uses
-    /// only the folders before that entry.
-    pub earlier: Vec<PathBuf>,
+    /// See `--earlier`. For the first lab, write `[]`. If this list contains the grades folder of
+    /// the current lab, `grader` uses only the folders before that entry.
+    pub earlier: Option<Vec<PathBuf>>,
     /// See `--html`.
     pub html: bool,
     /// See `--explore`. Only `grader class` uses this key.

@@ -33,6 +33,9 @@ pub fn check_settings(
     platform: Option<Platform>,
     language: Option<&Language>,
 ) -> Result<TestPlan> {
+    if platform.is_some() {
+        settings.late.reject_grace_days()?;
+    }
     let mut tests = TestPlan::new(TestArgs::default(), settings)?;
     tests.selection.coverage = Coverage::ForPoints;
     tests.reject_fail_fast()?;

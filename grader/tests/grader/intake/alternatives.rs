@@ -317,7 +317,7 @@ fn upload_that_is_too_late_does_not_replace_the_earlier_grade() {
     dir.write("ex.csv", "id,due,reason\nann,2026-12-09,was ill\n");
     call("good", 9, "--exceptions ex.csv", 0);
     assert_eq!(summary_rows(&dir), "ann||4.0|the instructor made an exception: was ill\n");
-    let refused = call("good", 9, "--out later --take-over class-grades", 2);
+    let refused = call("good", 9, "--regrade --vlevel 1", 2);
     assert!(refused.contains("had an exception earlier but have none now"), "{refused}");
 }
 

@@ -1,5 +1,5 @@
 //! Tests repairs, which are fixes that course staff make to a student's upload. Also covers edits
-//! of unpacked uploads, and regrading with `--take-over`.
+//! of unpacked uploads, and regrading with `--regrade`.
 
 use std::fs;
 use std::time::Duration;
@@ -208,11 +208,6 @@ fn grader_detects_edits_to_unpacked_uploads_from_file_timestamps() {
     wait_for_next_file_timestamp(&dir);
     overwrite_lib(&dir, "submissions/501/lab.zip/lab", "good");
     write_files(&dir, &[file("class-grades/submissions/502/files/lib.rs", lib_source("good"))]);
-    let taking = "class class.zip --out later --take-over class-grades";
-    assert!(
-        run_for_output(&dir, taking, 2)
-            .contains("may have been edited. First repeat the `grader class` command")
-    );
     run_for_output(&dir, "class class.zip --starter starter", 0);
     assert_eq!(summary_rows(&dir).matches("|4.0|").count(), 2, "{}", summary_rows(&dir));
     assert!(!dir.path("class-grades/edits").exists());
@@ -246,7 +241,7 @@ fn merging_a_shard_imports_a_repaired_group_submission_only_once() {
 
 #[test]
 #[ignore = "slow"]
-fn regrading_in_a_new_folder_keeps_earlier_answers_and_staff_repairs() {
+fn regrading_keeps_earlier_answers_and_staff_repairs() {
     let dir = dir_with_toolkit();
     let list =
         |ann: &str| format!("{GRADEBOOK_HEADER}Ann,1,ann,A,{ann}\nBob,2,bob,A,\nCy,3,cy,A,\n");
@@ -265,19 +260,13 @@ fn regrading_in_a_new_folder_keeps_earlier_answers_and_staff_repairs() {
     dir.write("list.csv", &list("3"));
     overwrite_lib(&dir, "repairs/ann", "good");
     let refused = run_for_output(&dir, &format!("{command} --count 2"), 2);
-    assert!(refused.contains("add `--take-over class-grades`"), "{refused}");
-    run_for_output(&dir, &format!("{command} --count 2 --out later --take-over class-grades"), 0);
-    let export = read(&dir.path("later/canvas.csv"));
+    assert!(refused.contains("add `--regrade`"), "{refused}");
+    run_for_output(&dir, &format!("{command} --count 2 --regrade"), 0);
+    let export = read(&dir.path("class-grades/canvas.csv"));
     assert!(export.ends_with("ann,A,4\r\nBob,2,bob,A,3\r\nCy,3,cy,A,4\r\n"), "{export:?}");
 
     fs::remove_dir_all(dir.path("class/cy")).expect("removed");
-    let asked = run_for_output(&dir, "class class --out last --take-over later --no-run", 124);
-    assert!(
-        asked.contains("1 question") && asked.contains("The student had 4 of 4 points"),
-        "{asked}"
-    );
-    assert!(
-        run_for_output(&dir, "class class --take-over nowhere", 2)
-            .contains("contains no graded class")
-    );
+    let asked = run_for_output(&dir, "class class --regrade", 124);
+    assert!(asked.contains("1 question") && asked.contains("no longer contains"), "{asked}");
+    run_for_output(&dir, "compare class-grades/earlier class-grades", 0);
 }

@@ -83,6 +83,7 @@ struct History {
     course: Course,
     /// The number `N` of the current grades folder, `grades-N`.
     out_number: usize,
+    regrade_count: usize,
     /// The number of the lab that is passed with `--assignment`.
     assignment_arg: usize,
     /// Whether the current version of `list.csv` has already been passed to `grader class`.
@@ -122,6 +123,7 @@ impl History {
             version_count: 0,
             course: Course { platform, lab: 1, first_test_points: 1, students },
             out_number: 0,
+            regrade_count: 0,
             assignment_arg: 1,
             is_list_passed: false,
             summary: None,
@@ -226,7 +228,7 @@ impl History {
             }
             Step::ShardAndMerge => {
                 self.course.write_files();
-                let shard = format!("shard-{}", self.out_number);
+                let shard = format!("shard-{}-{}", self.out_number, self.regrade_count);
                 let args = format!("--list list.csv --shard {}/2 --out {shard}", 1 + number % 2);
                 if self.run_class(&args).is_some() {
                     return format!("--merge {shard}");
@@ -334,6 +336,7 @@ impl History {
         {
             args += " --exceptions exceptions.csv";
         }
+        args += ["", " --vlevel 1"][self.regrade_count % 2];
         match simulation::try_run_class(&args, &mut self.log) {
             Ok(PASSED | CLASS_UNFINISHED) => Some(()),
             Err(stop) if stop.code == USAGE => None,

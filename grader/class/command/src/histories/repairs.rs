@@ -84,19 +84,20 @@ impl History {
         }
     }
 
-    /// Switches to a new grades folder. Returns the `--take-over` argument that imports the
-    /// previous folder.
+    /// Changes a setting of the test runs. Returns the flag that regrades the class.
     pub(super) fn regrade(&mut self) -> String {
-        self.out_number += 1;
-        format!("--take-over grades-{}", self.out_number - 1)
+        self.regrade_count += 1;
+        "--regrade".to_owned()
     }
 
-    /// If `args` is a `--take-over` flag, checks that `summary` has no new question for the
-    /// instructor. The summary in the earlier grades folder must already list each question. The
-    /// check applies only to the first lab.
+    /// If `args` regrades the class, checks that `summary` has no new question for the instructor.
+    /// The summary from before the regrading must already list each question. The check applies
+    /// only to the first lab.
     pub(super) fn check_regrading(&self, args: &str, summary: &Class) {
-        let earlier = args.strip_prefix("--take-over ").filter(|_| self.course.lab == 1);
-        let Some(earlier) = earlier else { return };
+        if args != "--regrade" || self.course.lab > 1 {
+            return;
+        }
+        let earlier = format!("grades-{}/earlier", self.out_number);
         let earlier = Class::read(earlier.as_ref()).expect("a summary");
         for (question, _) in summary.questions() {
             let was_open = earlier

@@ -7,7 +7,6 @@ use reports::units::plural;
 
 use crate::class::DecidedClass;
 use crate::cli::values::Seed;
-use crate::folders::ReportFolders;
 use crate::journal::Journal;
 use crate::selection::RowSelection;
 use crate::{overview, terminal, workers};
@@ -17,38 +16,30 @@ use crate::{overview, terminal, workers};
 pub(super) fn warn_of_other_grader<'a>(
     selected_grades: impl Iterator<Item = &'a Grade>,
     journal: &Journal,
-    folders: &ReportFolders,
 ) {
     terminal::warn(&format!(
         "another version of `grader` graded this class ({}). Its test results are kept, and no \
          tests will be run. The points are recomputed with this version's rules, and any change is \
-         listed below. To run this version's tests, choose a new folder with `--out`, and add \
-         `--take-over {}`",
+         listed below. To run this version's tests, add `--regrade`",
         journal.other_grader().unwrap_or_default(),
-        folders.folder().display()
     ));
     let ungraded = selected_grades.filter(|grade| grade.points.is_none());
     let mut students: Vec<&str> =
         ungraded.filter_map(|grade| grade.row.split('/').next()).collect();
     students.dedup();
     if !students.is_empty() {
-        terminal::warn(&needs_runs_message(students.into_iter(), folders));
+        terminal::warn(&needs_runs_message(students.into_iter()));
     }
 }
 
 /// Returns a message which says that the rows `ids` need new test runs. The runs are not possible,
 /// because the grades folder belongs to another version of the grader. The message includes advice
 /// on what to do.
-pub(super) fn needs_runs_message<'a>(
-    ids: impl Iterator<Item = &'a str>,
-    folders: &ReportFolders,
-) -> String {
+pub(super) fn needs_runs_message<'a>(ids: impl Iterator<Item = &'a str>) -> String {
     format!(
-        "these submissions need new test runs: {}. This version of `grader` cannot add runs to \
-         `{}`, because another version graded that folder. Grade into a new `--out` folder with \
-         `--take-over`. Add `--only` to test just these submissions",
+        "these submissions need new test runs: {}. Another version of `grader` has tested their \
+         classmates, so add `--regrade` to test the whole class with this version",
         ids.collect::<Vec<_>>().join(", "),
-        folders.folder().display()
     )
 }
 

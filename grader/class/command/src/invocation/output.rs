@@ -1,6 +1,5 @@
 //! Writes the rows, the summary and the exports of a class that is being graded.
 
-use protocol::cut;
 use reports::Shard;
 use reports::class::{self, Class};
 use reports::terminal::Options;
@@ -20,7 +19,6 @@ impl Grading<'_> {
         let Self { invocation, class, journal, redactor, .. } = self;
         let publisher = Publisher { class, folders: invocation.folders, redactor };
         let mut rescored = 0;
-        let mut less_late_rows = Vec::new();
         for grade in &class.decision.grades {
             let Some(old_entry) = journal.grades.get(&grade.row).cloned() else { continue };
             let is_written = match grade.points {
@@ -34,24 +32,12 @@ impl Grading<'_> {
             else {
                 continue;
             };
-            if new_entry.row.days_late < old_entry.row.days_late
-                && new_entry.row.score.points > old_entry.row.score.points
-            {
-                less_late_rows.push(grade.row.as_str());
-            }
             // Compare the hashes of the settings only within one grader version, because another
             // version computes a different hash for the same settings.
             let has_other_settings = journal.other_grader().is_none()
                 && old_entry.marked.len() == new_entry.marked.len()
                 && old_entry.marked[..16] != new_entry.marked[..16];
             rescored += u64::from(has_other_settings || new_entry.row.score != old_entry.row.score);
-        }
-        if !less_late_rows.is_empty() {
-            terminal::warn(&format!(
-                "the late penalty of these students is now lower, because a submission time or a \
-                 deadline has changed: {}",
-                cut(&less_late_rows.join(", "))
-            ));
         }
         Ok(rescored)
     }
@@ -118,9 +104,6 @@ impl Grading<'_> {
             "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
         ))?;
         if let Some(message) = grace::describe_changes(plan, summary) {
-            terminal::warn(&message);
-        }
-        if let Some(message) = grace::describe_missing_earlier_labs(&state.term, summary) {
             terminal::warn(&message);
         }
         let exports = exports?;

@@ -17,7 +17,7 @@ use crate::runs::{self, JobRunner};
 use crate::selection::RowSelection;
 use crate::terminal::{self, Screen};
 use crate::workers::{self, WorkerPool};
-use crate::{checks, merge, rulings, withdrawal};
+use crate::{checks, merge, regrade, rulings, withdrawal};
 
 /// The grades are computed from the test results in the journal. No row is written yet.
 pub(super) struct Decided<'a>(Grading<'a>);
@@ -73,7 +73,7 @@ impl Invocation<'_> {
         let selection = RowSelection::new(&class)?;
         if !can_run && !selection.retest_ids.is_empty() {
             let ids = selection.retest_ids.iter().map(String::as_str);
-            return Err(Stop::usage(needs_runs_message(ids, self.folders)));
+            return Err(Stop::usage(needs_runs_message(ids)));
         }
         Ok(Decided(Grading { invocation: self, class, journal, redactor, selection }))
     }
@@ -99,7 +99,15 @@ impl Invocation<'_> {
             merged_grades.push(shard_grades);
             plan.seed_given = true;
         }
-        let mut journal = Journal::open(self.folders.folder(), &mut params, plan.seed_given)?;
+        let out = self.folders.folder();
+        if plan.may_regrade && journal::is_outdated(out, &params, plan.seed_given)? {
+            regrade::set_results_aside(out, plan.summary.as_ref())?;
+            plan.before_regrade.clone_from(&plan.summary);
+        }
+        let mut journal = Journal::open(out, &mut params, plan.seed_given)?;
+        if journal.grades.rows().next().is_none() {
+            state.ledger.pins.clear();
+        }
         plan.tests.seed = params.seed;
         for (folder, shard_grades) in plan.merge.iter().zip(merged_grades) {
             merge::import_results(folder, &shard_grades, self.folders, &mut journal)?;
@@ -128,9 +136,10 @@ impl<'a> Decided<'a> {
     /// earlier invocations wrote.
     pub(super) fn rescore(self) -> Result<Rescored<'a>> {
         let Self(mut grading) = self;
-        let Invocation { examiner, interrupt, .. } = *grading.invocation;
+        let Invocation { examiner, catalogue, interrupt, .. } = *grading.invocation;
         let Grading { class, journal, selection, .. } = &mut grading;
-        withdrawal::withdraw_results(class, selection, examiner, interrupt, journal)?;
+        let time_limit = class.plan.submission_time(catalogue);
+        withdrawal::withdraw_results(class, selection, examiner, interrupt, time_limit, journal)?;
         let earlier_scores =
             (!grading.can_run()).then(|| EarlierScores::from_grades(&grading.journal.grades));
         let recomputed_count = grading.update_rows()?;
@@ -145,7 +154,7 @@ impl<'a> Rescored<'a> {
         let Self { mut grading, recomputed_count, earlier_scores } = self;
         let Grading { invocation, class, journal, selection, .. } = &grading;
         if !grading.can_run() {
-            warn_of_other_grader(grading.selected_grades(), journal, invocation.folders);
+            warn_of_other_grader(grading.selected_grades(), journal);
         } else if grading.selected_grades().any(|grade| {
             !runs::needed_runs(class, grade, selection.explain_ids.contains(&grade.row)).is_empty()
         }) {
@@ -167,14 +176,14 @@ impl<'a> ReadyToTest<'a> {
     pub(super) fn run_tests(self) -> Result<Tested<'a>> {
         let Self { mut grading, mut error_code } = self;
         if grading.can_run() {
-            let Invocation { examiner, folders, interrupt, progress, start, .. } =
+            let Invocation { examiner, catalogue, folders, interrupt, progress, start, .. } =
                 *grading.invocation;
             let Grading { class, journal, redactor, selection, .. } = &mut grading;
             let jobs = class.plan.tests.jobs;
             let workers = WorkerPool {
                 interrupt,
                 shares: &Shares::new(jobs.total_shares()),
-                time_limit: class.plan.submission_time,
+                time_limit: class.plan.submission_time(catalogue),
                 max_concurrent: workers::concurrency(jobs),
                 deadline: class.plan.deadline.map(|time| start + time),
             };

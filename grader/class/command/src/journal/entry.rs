@@ -31,6 +31,9 @@ pub struct JournalEntry {
     /// A one-line remark on how the submission was graded, such as a build error or a timeout. The
     /// remark does not depend on the points.
     pub(crate) cause: Option<String>,
+    /// The time limit in seconds, if the tests did not finish within that limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) exceeded_limit_s: Option<u64>,
     /// The questions for the instructor that the test runs raised, including answered questions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) questions: Vec<Question>,

@@ -101,6 +101,17 @@ pub(crate) fn read_grades(folder: &Path) -> Result<RecordedGrades> {
     Ok(JournalContent::read(&folder.join(JOURNAL_FILE))?.grades)
 }
 
+/// Returns whether the journal in `folder` was written with other settings than `params`, or by
+/// another version of the grader.
+pub(crate) fn is_outdated(folder: &Path, params: &GradingParams, seed_given: bool) -> Result<bool> {
+    let path = folder.join(JOURNAL_FILE);
+    let content = path.exists().then(|| JournalContent::read(&path)).transpose()?;
+    let Some(stored) = content.and_then(|content| content.params) else { return Ok(false) };
+    let mut params = params.clone();
+    let is_compatible = stored.check_compatible(&mut params, seed_given, folder, "").is_ok();
+    Ok(!is_compatible || params.other_grader.is_some())
+}
+
 /// Reads the grades that another machine wrote to `folder`, and checks that they were graded with
 /// `params`. Copies the seed of that journal to `params` unless `seed_given` is true.
 ///
@@ -158,7 +169,6 @@ impl Journal {
             .truncate(false)
             .open(&path)
             .map_err(|error| io_error("write", error))?;
-        let out = folder.display();
         let mut journal = Self {
             path: path.clone(),
             file,
@@ -178,11 +188,9 @@ impl Journal {
         let grades = content.grades;
         match content.params {
             Some(stored_params) if has_lines && !is_all_unverified => {
-                let advice = format!(
-                    "Use the earlier settings, or choose a new folder with `--out`. To regrade \
-                     this class in the new folder, also add `--take-over {out}`"
-                );
-                stored_params.check_compatible(params, seed_given, folder, &advice)?;
+                let advice = "Use the earlier settings. To test the whole class again with the new \
+                              settings, add `--regrade`";
+                stored_params.check_compatible(params, seed_given, folder, advice)?;
                 journal.params.clone_from(params);
                 journal.grades = grades;
             }
@@ -303,8 +311,8 @@ mod tests {
         let count = error_message(&mut sample_params(1, "50"), true);
         assert!(
             count.contains(
-                "count was \"20\", but is now \"50\". Use the earlier settings, or choose a new \
-                 folder with `--out`"
+                "count was \"20\", but is now \"50\". Use the earlier settings. To test the \
+                 whole class again with the new settings, add `--regrade`"
             ),
             "{count}"
         );

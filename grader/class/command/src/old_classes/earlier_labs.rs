@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use reports::class;
 
 use crate::files::{self, JOURNAL_CAP, Links};
-use crate::plan::TAKEN_OVER_FOLDER;
+use crate::regrade::EARLIER_FOLDER;
 use crate::term::links::{StoredLink, canonical, common_ancestor, hash};
 
 /// Computes an ID for a lab that has no stored ID, because grader version 1.3.0 or earlier graded
 /// it. The ID is the hash of the class summary, so a copy of the grades folder gets the same ID. If
-/// the folder was created with `--take-over`, the summary of the original folder is hashed instead,
-/// so both folders get the same ID.
+/// that version regraded the lab from another folder, the summary of the original folder is hashed
+/// instead, so both folders get the same ID.
 pub(crate) fn id_from_summary(folder: &Path) -> Option<String> {
     let read =
         |folder: &Path| files::bytes(&folder.join(class::FILE), JOURNAL_CAP, Links::Followed);
-    read(&folder.join(TAKEN_OVER_FOLDER)).or_else(|_| read(folder)).ok().map(|bytes| hash(&bytes))
+    read(&folder.join(EARLIER_FOLDER)).or_else(|_| read(folder)).ok().map(|bytes| hash(&bytes))
 }
 
 /// Returns the position of the grades folder `owner` in its own list of earlier labs. A list from

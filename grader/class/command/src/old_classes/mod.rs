@@ -54,7 +54,7 @@ pub(crate) fn convert_journal(class: &mut LoadedClass, grades: &mut RecordedGrad
 /// questions that the converted rows raise.
 pub(crate) fn convert_rows(decider: &mut Decider<'_>, grades: &mut RecordedGrades) -> Result<()> {
     let LoadedClass { plan, state, roster, .. } = &mut decider.class;
-    rows::take_over_removed_commits(plan, &roster.members, &mut state.ledger);
+    rows::keep_removed_commits(plan, &roster.members, &mut state.ledger);
     if !rows::has_old_rows(grades) {
         return Ok(());
     }

@@ -271,12 +271,11 @@ fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedI
 }
 
 /// Preserves the late penalties of students who removed a graded commit from their git history.
-/// This is needed only if `--take-over` copies data from a grades folder that an old version of the
-/// grader wrote. Such a folder has no ledger (the record of all submissions).
-pub(super) fn take_over_removed_commits(plan: &ClassPlan, members: &[Member], ledger: &mut Ledger) {
-    let is_old =
-        plan.take_over.as_ref().is_some_and(|folder| !folder.join(state::LEDGER_FILE).exists());
-    for row in plan.taken_over.iter().filter(|_| is_old).flat_map(|class| &class.submissions) {
+/// This is needed only when a grades folder without a ledger (the record of all submissions) is
+/// regraded.
+pub(super) fn keep_removed_commits(plan: &ClassPlan, members: &[Member], ledger: &mut Ledger) {
+    let is_old = !plan.out_folder.join(state::LEDGER_FILE).exists();
+    for row in plan.before_regrade.iter().filter(|_| is_old).flat_map(|class| &class.submissions) {
         let member = members.iter().find(|member| member.id == row.id);
         let Some(account) = member.and_then(|member| member.accounts.first()) else { continue };
         let history = ledger.history(account);

@@ -191,16 +191,16 @@ impl Repairs {
         for name in unregistered.map(|(name, _)| name).collect::<Vec<_>>() {
             let grade =
                 context.decision.grades.iter().find(|grade| folder_name(&grade.row) == name);
-            if let Some(original) = grade.and_then(|grade| context.original_work(grade)) {
-                self.insert(name, context.new_repair(&original, original.root()));
-                has_new = true;
-            } else {
-                terminal::warn(&format!(
-                    "the repair folder `{}` is ignored, because its name is not the ID of an \
-                     upload. To start a repair, add `--repair ID` to your command",
+            let Some(original) = grade.and_then(|grade| context.original_work(grade)) else {
+                return Err(Stop::usage(format!(
+                    "the name of the repair folder `{}` is not the ID of an upload, so the repair \
+                     cannot be graded. Move the folder away. To start a repair, add `--repair ID` \
+                     to your command",
                     self.folder(&name).display()
-                ));
-            }
+                )));
+            };
+            self.insert(name, context.new_repair(&original, original.root()));
+            has_new = true;
         }
         let edits = context.recorder.workspace.open_edits()?;
         let grades = context.decision.grades.iter().filter(|_| !edits.is_empty());
@@ -213,8 +213,8 @@ impl Repairs {
     }
 
     /// Creates a repair for each submission that `edit` changed, unless the submission already has
-    /// a repair. The remaining changes are kept on disk and reported in a warning. Returns whether
-    /// a repair was created.
+    /// a repair. Returns whether a repair was created. Fails if other changes remain, and keeps
+    /// those changes on disk.
     fn convert_edit(
         &mut self,
         mut edit: Edit,
@@ -257,21 +257,22 @@ impl Repairs {
                 folder.display()
             ));
         }
-        if let Some(paths) =
-            remarks::listed(&remaining_paths.iter().map(String::as_str).collect::<Vec<_>>())
-        {
-            terminal::warn(&format!(
-                "the changes to {} in `{}` are not graded. The edited files were saved in `{}`. To \
-                 change a submission, add `--repair ID` to your command, and edit the files in the \
-                 folder that the command prints",
+        let paths =
+            remarks::listed(&remaining_paths.iter().map(String::as_str).collect::<Vec<_>>());
+        let error = paths.map(|paths| {
+            Stop::usage(format!(
+                "the changes to {} in `{}` cannot be graded. The edited files were saved in `{}`. \
+                 To change a submission, add `--repair ID` to your command, and edit the files in \
+                 the folder that the command prints. To grade without the changes, run the command \
+                 again",
                 harmless::line(&paths),
                 edit.folder.display(),
                 edit.kept.display()
-            ));
-        }
+            ))
+        });
         edit.changed = remaining_paths;
         edit.close();
-        Ok(has_new)
+        error.map_or(Ok(has_new), Err)
     }
 }
 

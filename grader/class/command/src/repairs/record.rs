@@ -3,44 +3,39 @@
 use class_import_export::member::Member;
 use class_import_export::names;
 use class_import_export::unpack::edits::{difference, hashes};
+use class_ledger::doubt::Doubt;
 use class_ledger::hand_in::{Assumptions, HandIn, Source};
 use class_ledger::ledger::Ledger;
 use protocol::harmless;
-use reports::class::HandedIn;
+use reports::class::{HandedIn, Topic};
 
 use super::store::{Repair, Repairs};
 use crate::exit::Result;
+use crate::old_classes;
 use crate::plan::ClassPlan;
 use crate::record::{REPAIRS_FOLDER, Recorder};
-use crate::{old_classes, terminal};
 
 impl Repairs {
     /// Records each repair (a submission edited by the instructor) that has a changed file. The
-    /// ledger stores the repair under the same account as the original submission. Prints a warning
-    /// for each repair that is not used.
+    /// ledger stores the repair under the same account as the original submission. Returns the
+    /// account and the folder name of each repair that has no changed file.
     pub(crate) fn record(
         &mut self,
         members: &[Member],
         recorder: &Recorder,
         plan: &ClassPlan,
         ledger: &mut Ledger,
-    ) -> Result<()> {
-        let mut unused = Vec::new();
+    ) -> Result<Vec<(String, String)>> {
+        let mut unedited = Vec::new();
         for (name, repair) in self.repairs_mut() {
             let changed = difference(
                 &repair.files,
                 &hashes(&recorder.out_folder.join(REPAIRS_FOLDER).join(name)),
             );
-            let Some(account) = account_of(repair, members, ledger) else {
-                unused.push((
-                    name.clone(),
-                    "the repair belongs to no student who is still in the class",
-                ));
-                continue;
-            };
+            let Some(account) = account_of(repair, members, ledger) else { continue };
             repair.account.clone_from(&account);
             if changed.is_empty() {
-                unused.push((name.clone(), "none of the repair's files has been edited"));
+                unedited.push((account, name.clone()));
                 continue;
             }
             let settles = repair.settles.iter().cloned().collect();
@@ -64,21 +59,25 @@ impl Repairs {
                 recorder.read_hand_in(&account, &hand_in, &Assumptions::new(), ledger)?;
             // Keep only the review questions that ask which package to grade, because the
             // instructor has already reviewed the files of a repair.
-            reading.doubts.retain(|doubt| {
-                doubt.topic == reports::class::Topic::Upload && doubt.question().answers.len() > 1
-            });
+            reading
+                .doubts
+                .retain(|doubt| doubt.topic == Topic::Upload && doubt.question().answers.len() > 1);
             hand_in.readings.push(reading);
             ledger.record(&account, hand_in);
         }
-        for (name, reason) in unused {
-            if self.warned_names.insert(name.clone()) {
-                terminal::warn(&format!(
-                    "the repair in `{}` is not graded, because {reason}",
-                    self.folder(&name).display()
-                ));
-            }
-        }
-        Ok(())
+        Ok(unedited)
+    }
+
+    /// Returns the question about the repair `name`, in which no file has been edited. The
+    /// instructor may have forgotten to save the fix, or may have edited another copy.
+    pub(crate) fn unedited_doubt(&self, name: &str) -> Doubt {
+        let text = format!(
+            "You have started a repair in `{}`, but no file in that folder has been edited. Should \
+             the upload be graded without a repair? If not, edit the files.",
+            self.folder(name).display()
+        );
+        Doubt::new(Topic::Upload, &["unedited repair", name], &text)
+            .with_accept("no-repair", "yes, grade the original upload")
     }
 }
 

@@ -69,16 +69,14 @@ pub(crate) struct Repairs {
     current: RepairsFile,
     /// The content of `repairs.json` when it was last read or written.
     stored: RepairsFile,
-    /// Names of the unused repairs for which this invocation has already printed a warning.
-    pub(super) warned_names: BTreeSet<String>,
 }
 
 impl Repairs {
     /// Loads the repairs from the grades folder of `plan`, and imports the repairs from the
-    /// `--take-over` and `--merge` folders. Drops each repair whose folder has been deleted.
+    /// `--merge` folders. Drops each repair whose folder has been deleted.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
         let mut repairs = Self::read(&plan.out_folder)?;
-        for other in plan.take_over.iter().chain(&plan.merge) {
+        for other in &plan.merge {
             repairs.import_from(other)?;
         }
         let repairs_folder = repairs.out_folder.join(REPAIRS_FOLDER);
@@ -102,12 +100,7 @@ impl Repairs {
                               assumes that each repair is based on the student's current upload";
                 Stop::usage(format!("cannot read {error}. {remedy}"))
             })?;
-        Ok(Self {
-            out_folder: files::absolute(out),
-            current: stored.clone(),
-            stored,
-            warned_names: BTreeSet::new(),
-        })
+        Ok(Self { out_folder: files::absolute(out), current: stored.clone(), stored })
     }
 
     /// Returns the path of the folder of the repair `name`.
@@ -176,8 +169,7 @@ impl Repairs {
     }
 
     /// Copies the repairs from the grades folder `other`. Skips a repair if this grades folder has
-    /// had the same version of the repair before. If the two folders have conflicting edits, prints
-    /// a warning and keeps the local repair.
+    /// had the same version of the repair before. Fails if the folders have conflicting edits.
     fn import_from(&mut self, other: &Path) -> Result<()> {
         let other = Self::read(other)?;
         for (name, repair) in other.existing_folders() {
@@ -188,13 +180,12 @@ impl Repairs {
                 continue;
             }
             if local_state.is_some_and(|state| !other.current.states.contains(&state)) {
-                terminal::warn(&format!(
-                    "the repair in `{}` was not imported, because the repair in `{}` has different \
-                     edits. Delete the repair folder that you do not want",
+                return Err(Stop::usage(format!(
+                    "the repairs in `{}` and `{}` have different edits. Delete the repair folder \
+                     that you do not want",
                     other.folder(&name).display(),
                     self.folder(&name).display()
-                ));
-                continue;
+                )));
             }
             self.write(&name, &Files::read(&other.folder(&name), Rules::default()))?;
             self.current.repairs.remove(&name);

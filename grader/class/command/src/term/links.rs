@@ -19,8 +19,7 @@ const SCHEMAS: [&str; 2] = ["lab-class-ledger/1", "lab-class-ledger/2"];
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct StoredTerm {
-    /// A unique ID of the lab. The ID stays the same if the grades folder is copied, or if the lab
-    /// is graded again into a new folder with `--take-over`.
+    /// A unique ID of the lab. The ID stays the same if the grades folder is copied.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) lab_id: Option<String>,
     /// The deadline with which the lab was last graded.
@@ -35,6 +34,9 @@ pub(crate) struct StoredTerm {
     /// numbers were not recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
+    /// A hash of each exception that this lab has applied, keyed by the student's ID.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) exceptions: BTreeMap<String, String>,
 }
 
 /// The grace days that a student has used, and the extra days that the student was given.
@@ -70,23 +72,14 @@ pub(super) struct Link {
 }
 
 impl StoredTerm {
-    /// Returns whether the instructor has ever specified the list of earlier labs. `--earlier none`
-    /// counts as an empty list.
-    pub(crate) fn states_earlier_labs(&self) -> bool {
-        self.earlier_labs.is_some()
-    }
-
     /// Reads only the fields of `StoredTerm` from `ledger.json` in the grades folder `folder`.
     /// Skips the rest of the ledger.
     pub(super) fn read(folder: &Path) -> Result<Self> {
-        // `StoredTerm` is not flattened into this struct, because serde would then copy the whole
-        // ledger into a buffer.
+        // `StoredTerm` is parsed separately and is not flattened into this struct, because serde
+        // would then copy the whole ledger into a buffer.
         #[derive(Deserialize)]
         struct Header {
             schema: String,
-            lab_id: Option<String>,
-            earlier_labs: Option<Vec<StoredLink>>,
-            grace_before_lab: Option<BTreeMap<String, GraceBalance>>,
         }
 
         let path = folder.join(LEDGER_FILE);
@@ -94,15 +87,17 @@ impl StoredTerm {
             return Ok(Self { lab_id: id_from_summary(folder), ..Self::default() });
         }
         let parse = |bytes: Vec<u8>| {
-            serde_json::from_str::<Header>(&files::decoded(&bytes).0)
+            let (text, _) = files::decoded(&bytes);
+            let header = serde_json::from_str::<Header>(&text);
+            header
+                .and_then(|header| Ok((header, serde_json::from_str::<Self>(&text)?)))
                 .map_err(|error| protocol::harmless::line(&error.to_string()))
         };
         let bytes = files::bytes(&path, JOURNAL_CAP, Links::Followed);
         let reason = match bytes.map_err(|error| format!("the file {error}")).and_then(parse) {
-            Ok(header) if SCHEMAS.contains(&&*header.schema) => {
-                let Header { lab_id, earlier_labs, grace_before_lab, .. } = header;
-                let lab_id = lab_id.or_else(|| id_from_summary(folder));
-                return Ok(Self { lab_id, earlier_labs, grace_before_lab, due: None });
+            Ok((header, mut term)) if SCHEMAS.contains(&&*header.schema) => {
+                term.lab_id = term.lab_id.or_else(|| id_from_summary(folder));
+                return Ok(term);
             }
             Ok(_) => "this version of `grader` does not know the file's format".to_owned(),
             Err(reason) => reason,

@@ -5,6 +5,7 @@
 //! the same lab, the folder with the fewest links from this lab is used.
 
 pub(crate) mod links;
+pub(crate) mod nearby;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -13,9 +14,9 @@ use reports::class::Class;
 
 use crate::exit::{Result, Stop};
 use crate::plan::ClassPlan;
-use crate::state::LEDGER_FILE;
 pub(crate) use links::{GraceBalance, StoredTerm};
 use links::{Link, canonical};
+use nearby::OtherLab;
 
 /// The lab that is being graded, and the labs that came before it in the term (semester).
 pub(crate) struct Term {
@@ -27,6 +28,9 @@ pub(crate) struct Term {
     /// A lab may have several grades folders, and only one of them is used. Maps the name of each
     /// ignored folder to the name of the folder that is used instead.
     pub(crate) duplicates: BTreeMap<String, String>,
+    /// The earlier labs, and the other labs of the course whose grades folders are nearby. Empty if
+    /// the current lab has neither grace days nor exceptions.
+    pub(crate) other_labs: Vec<OtherLab>,
 }
 
 #[derive(Default)]
@@ -65,17 +69,14 @@ const THIS_LAB: usize = 0;
 
 impl Term {
     /// Determines the ID of the lab in `plan`, and finds its earlier labs. Fails if the lab has
-    /// grace days, and an earlier lab is missing or the links form a cycle.
+    /// grace days, and the earlier labs are not specified, are missing or form a cycle.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
         let out = canonical(&plan.out_folder);
         let mut gradings = Vec::new();
-        for folder in [&out].into_iter().chain(&plan.take_over).chain(&plan.merge) {
+        for folder in [&out].into_iter().chain(&plan.merge) {
             gradings.push((canonical(folder), StoredTerm::read(folder)?));
         }
-        // The ID of the `--take-over` folder has priority, even if `out` already has an ID.
-        let taken_over = plan.take_over.as_ref().and(gradings.get(1));
-        let lab_id =
-            taken_over.into_iter().chain(&gradings).find_map(|(_, term)| term.lab_id.clone());
+        let lab_id = gradings.iter().find_map(|(_, term)| term.lab_id.clone());
         let lab_id = lab_id.or_else(|| Some(links::new_lab_id(&out)));
         let this_lab =
             EarlierLab { folder: out.clone(), lab_id: lab_id.clone(), ..EarlierLab::default() };
@@ -89,10 +90,22 @@ impl Term {
         let earlier_labs =
             links.as_ref().map(|links| links.iter().map(|link| link.to_stored(&out)).collect());
         if plan.grace_days.is_some() {
-            search.follow(links.unwrap_or_default())?;
+            search.follow(links.ok_or_else(|| {
+                Stop::usage(
+                    "the course has grace days, so `grader` must know which days the students have \
+                     already used. Pass the grades folder of the previous lab with `--earlier`. If \
+                     this is the first lab of the term, pass `--earlier none`",
+                )
+            })?)?;
         }
         let due = plan.late.as_ref().map(|late| late.due.timestamp());
-        search.into_term(StoredTerm { lab_id, due, earlier_labs, grace_before_lab: None })
+        let exceptions = gradings.swap_remove(0).1.exceptions;
+        let stored = StoredTerm { lab_id, due, earlier_labs, grace_before_lab: None, exceptions };
+        let mut term = search.into_term(stored)?;
+        if plan.grace_days.is_some() || plan.has_exceptions_file {
+            term.other_labs = nearby::other_labs(&out, &term.stored, &term.labs);
+        }
+        Ok(term)
     }
 }
 
@@ -263,26 +276,8 @@ impl LabSearch {
             duplicates.map(|(folder, lab)| (name(folder), name(&self.labs[*lab].folder))).collect();
         let labs = order.into_iter().map(|number| std::mem::take(&mut self.labs[number]));
         let labs = labs.map(|lab| EarlierLab { display_name: name(&lab.folder), ..lab }).collect();
-        Ok(Term { stored, labs, duplicates })
+        Ok(Term { stored, labs, duplicates, other_labs: Vec::new() })
     }
-}
-
-/// Returns the folder of an earlier lab that was graded more recently than the lab in `folder`. The
-/// grace days in `folder` may then be outdated.
-pub fn regraded_earlier_lab(folder: &Path) -> Option<PathBuf> {
-    let graded_at = |folder: &Path| folder.join(LEDGER_FILE).metadata().ok()?.modified().ok();
-    let mut labs = vec![canonical(folder)];
-    let mut next = 0;
-    while let Some(lab) = labs.get(next).cloned() {
-        let links = StoredTerm::read(&lab).and_then(|stored| stored.links(&lab, &labs));
-        for link in links.unwrap_or_default() {
-            if !labs.contains(&link.folder) {
-                labs.push(link.folder);
-            }
-        }
-        next += 1;
-    }
-    labs.into_iter().find(|lab| graded_at(lab) > graded_at(folder))
 }
 
 /// Reads the summary of the earlier lab in `folder`.

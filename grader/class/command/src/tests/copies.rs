@@ -23,7 +23,14 @@ const SETTINGS: &str = "[late]\ndue = '2026-03-01 23:59'\ntime-zone = 'UTC'\npen
 /// The upload that counts. The recorded class of version 1.3 uses the same name.
 const ON_TIME: &str = "class/bob+2026-02-28 10.00+lab";
 const TOO_LATE: &str = "class/bob+2026-03-09 10.00+lab";
-const TAKE_OVER: &str = "--out @/new --take-over @/grades";
+/// These options regrade the folder `new`, because `--vlevel` is a setting of the test runs.
+const REGRADE: &str = "--out @/new --regrade --vlevel 1";
+
+/// Regrades a copy of the grades folder `from`, in the folder `new`.
+fn regrade_copy(class: &TestClass, from: &str) -> (u8, Vec<Source>) {
+    class.copy(from, "new");
+    class.run(REGRADE)
+}
 
 /// Grades the upload `ON_TIME`, and replaces it by an upload that is too late to count. Returns
 /// whether the first upload is rejected before it is compiled.
@@ -57,7 +64,7 @@ fn copy_name(class: &TestClass, day: &str) -> String {
 }
 
 fn assert_bob_is_not_graded(class: &TestClass) {
-    let (code, tested) = class.run(TAKE_OVER);
+    let (code, tested) = regrade_copy(class, "grades");
     assert_eq!(code, CLASS_UNFINISHED);
     assert!(tested.iter().all(|source| source.path().starts_with(class.path("class"))));
     assert_eq!(class.row("new", "bob"), None);
@@ -114,7 +121,7 @@ fn stored_copy_of_an_upload_contains_all_files_needed_for_grading() {
             // The course now replaces one of the student's files, which changes the digest.
             class.write("tests/raft/util.go", "package raft\n// From the course.\n");
         }
-        let (_, tested) = class.run(TAKE_OVER);
+        let (_, tested) = regrade_copy(&class, "grades");
         let is_copy = |source: &&Source| source.path().starts_with(class.path("new/ledger/work"));
         let copy = tested.iter().find(is_copy).unwrap_or_else(|| panic!("{extra_files:?}"));
         assert!(root_folder(copy).join(needed_file).is_file(), "{needed_file}");
@@ -148,7 +155,7 @@ fn damaged_copy_of_an_upload_is_not_graded_until_downloaded_again() {
         class.add_package(ON_TIME, 1);
         class.run("--out @/grades");
         class.remove(ON_TIME);
-        assert_eq!(class.run("--out @/healed --take-over @/grades").0, PASSED);
+        assert_eq!(regrade_copy(&class, "grades").0, PASSED);
     }
 }
 
@@ -173,7 +180,7 @@ fn download_counter_at_u64_max_is_reported_as_damaged() {
     let counter = format!("\"download\":{}", u64::MAX);
     let ledger = class.read("grades/ledger.json").replace("\"download\":1", &counter);
     class.write("grades/ledger.json", &ledger);
-    for args in ["--out @/grades", TAKE_OVER] {
+    for args in ["--out @/grades", "--out @/new --merge @/grades"] {
         let error = run_plan(class.plan(args), &class).expect_err("refused");
         assert!(error.message.contains("damaged value for the counter"), "{error:?}");
     }
@@ -188,9 +195,9 @@ fn assert_is_converted(class: &TestClass, out: &str) {
     assert_eq!(class.row(out, "cy").expect("a row").status, Status::NoSubmission);
 }
 
-/// Takes over the grades folder `from`, and checks that Bob's first upload is tested.
+/// Regrades a copy of the grades folder `from`, and checks that Bob's first upload is tested.
 fn assert_stored_upload_is_tested(class: &TestClass, from: &str) {
-    let (code, tested) = class.run(&format!("--out @/new --take-over @/{from}"));
+    let (code, tested) = regrade_copy(class, from);
     assert_eq!(code, PASSED);
     let text = |source: &Source| fs::read_to_string(source.path().join("raft.py")).expect("read");
     assert!(tested.iter().any(|source| text(source).starts_with("# bob 2026-02-28")));
@@ -224,7 +231,8 @@ fn importing_a_version_1_3_grades_folder_leaves_the_original_unchanged() {
     let class = TestClass::from_version_1_3();
     let state = || (class.read("grades/ledger.json"), class.list("grades/ledger/files"));
     let before = state();
-    assert_stored_upload_is_tested(&class, "grades");
+    assert_eq!(class.run("--out @/merged --merge @/grades").0, PASSED);
+    assert_stored_upload_is_tested(&class, "merged");
     assert_eq!(state(), before);
     let store = CopyStore::new(&class.path("grades"));
     store.restore(&copy_name(&class, "02-28")).expect("a copy with an old name");
@@ -282,6 +290,26 @@ fn grader_detects_a_hash_collision_in_an_upload_stored_by_version_1_3() {
     }
     class.run("--out @/grades");
     class.remove(ON_TIME);
-    class.remove("new");
     assert_stored_upload_is_tested(&class, "grades");
+}
+
+#[test]
+fn regrading_tests_the_class_once_and_keeps_the_old_results() {
+    let class = TestClass::new("");
+    class.add_package("class/ann", 1);
+    class.add_package("class/bob", 2);
+    class.run("");
+    let old_report = class.read("class-grades/reports/ann/report.json");
+    let refusal = run_plan(class.plan("--vlevel 1"), &class).expect_err("other settings");
+    assert!(refusal.message.ends_with("add `--regrade`"), "{refusal:?}");
+    for (args, test_count) in
+        [("--regrade", 0), ("--regrade --vlevel 1", 2), ("--regrade --vlevel 1", 0)]
+    {
+        let (code, tested) = class.run(args);
+        assert_eq!((code, tested.len()), (PASSED, test_count), "{args}");
+    }
+    assert_eq!(class.read("class-grades/earlier/reports/ann/report.json"), old_report);
+    assert!(class.row("class-grades/earlier", "bob").is_some());
+    class.run("--regrade");
+    assert_eq!(class.read("class-grades/earlier/earlier/reports/ann/report.json"), old_report);
 }

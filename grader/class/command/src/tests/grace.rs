@@ -3,7 +3,6 @@
 use std::fs;
 use std::ops::Deref;
 use std::path::PathBuf;
-use std::process::Command;
 
 use reports::class::Class;
 use serde_json::{Value, json};
@@ -16,8 +15,15 @@ use crate::grace;
 use crate::histories::fake_examiner::{FakeExaminer, parse_plan, run_plan};
 use crate::plan::ClassPlan;
 
-const SETTINGS: &str =
-    "[late]\ndue = '2026-03-01 12:00'\ntime-zone = 'UTC'\npenalty = 10\ngrace-days = 3\n";
+/// Returns the month in which `lab` is due, such as 2 for the lab `t/2`.
+fn month(lab: &str) -> &str {
+    &lab[lab.len() - 1..]
+}
+
+fn settings(lab: &str) -> String {
+    let due = format!("2026-0{}-01 12:00", month(lab));
+    format!("[late]\ndue = '{due}'\ntime-zone = 'UTC'\npenalty = 10\ngrace-days = 3\n")
+}
 
 /// A temporary folder with a folder for each lab. The only student is `ann`. The grades folder of
 /// the lab `t/1` is `t/1/grades`.
@@ -43,7 +49,7 @@ impl Course {
         for (lab, days_late) in [("t/1", 1), ("t/2", 1), ("t/3", 2)] {
             course.hand_in(lab, days_late, "");
         }
-        assert_eq!(course.grade("t/1", ""), "2: 1 used, 2 left");
+        assert_eq!(course.grade("t/1", "--earlier none"), "2: 1 used, 2 left");
         assert_eq!(course.grade("t/2", "--earlier @/t/1/grades"), "2: 1 used, 1 left");
         course
     }
@@ -52,15 +58,10 @@ impl Course {
         fs::rename(self.path(from), self.path(to)).expect("renamed");
     }
 
-    fn copy(&self, from: &str, to: &str) {
-        let status = Command::new("cp").arg("-R").args([self.path(from), self.path(to)]).status();
-        assert!(status.expect("cp").success());
-    }
-
     fn hand_in(&self, lab: &str, days_late: u8, extra_days: &str) {
-        self.write(&format!("{lab}/grader.toml"), SETTINGS);
+        self.write(&format!("{lab}/grader.toml"), &settings(lab));
         self.write_package(&format!("{lab}/class/ann"), 2, 1);
-        let line = format!("ann,Mar {} at 11am,{extra_days}", days_late + 1);
+        let line = format!("ann,2026-0{}-0{} 11:00,{extra_days}", month(lab), days_late + 1);
         self.write(&format!("{lab}/ex.csv"), &format!("id,submitted,extra-grace-days\n{line}\n"));
     }
 
@@ -129,7 +130,7 @@ fn passing_the_previous_lab_includes_grace_days_from_all_earlier_labs() {
     assert_contains(&course.grade("t/1", "--earlier @/t/3/grades"), "form a cycle");
     assert_contains(&course.overview("t/1", ""), "No earlier lab");
 
-    course.write("t/2/grader.toml", &SETTINGS.replace("grace-days = 3\n", ""));
+    course.write("t/2/grader.toml", &settings("2").replace("grace-days = 3\n", ""));
     assert_eq!(course.grade("t/2", ""), "1.8: 0 used, 0 left");
     assert_contains(&course.overview("t/3", ""), "are counted: `1/grades`\n");
 
@@ -165,7 +166,8 @@ fn earlier_labs_are_found_through_absolute_paths_saved_by_version_1_3() {
         course.rename("t", "u");
         assert_contains(&course.overview("u/3", "--earlier @/u/2/grades"), "folder is missing");
         assert_contains(&course.overview("u/3", "--earlier @/u/1/grades,@/u/2/grades"), BOTH_LABS);
-        course.grade("u/1", "--out @/u/1/new --take-over @/u/1/grades");
+        course.copy("u/1/grades", "u/1/new");
+        course.grade("u/1", "--out @/u/1/new --earlier none --regrade --vlevel 1");
         let overview = course.overview("u/3", "--earlier @/u/1/grades,@/u/1/new");
         assert_contains(&overview, "are counted: `1/new`\n");
     }
@@ -175,9 +177,8 @@ fn earlier_labs_are_found_through_absolute_paths_saved_by_version_1_3() {
 fn grace_days_of_a_copied_or_regraded_lab_are_not_counted_twice() {
     let course = Course::with_two_labs();
     course.copy("t/1/grades", "t/1/copy");
-    course.grade("t/1", "--out @/t/1/regraded --take-over @/t/1/grades");
-    course.grade("t/1", "--out @/t/1/fresh");
-    for name in ["copy", "regraded", "fresh"] {
+    course.grade("t/1", "--out @/t/1/fresh --earlier none");
+    for name in ["copy", "fresh"] {
         let overview = course.overview("t/3", &format!("--earlier @/t/1/{name},@/t/2/grades"));
         assert_contains(&overview, &format!("`1/{name}`, `2/grades`\n`1/grades` is not counted"));
     }
@@ -186,7 +187,8 @@ fn grace_days_of_a_copied_or_regraded_lab_are_not_counted_twice() {
         ("b", "--earlier @/t/2/grades"),
         ("c", "--earlier @/t/1/grades,@/t/2/grades,@/t/3/grades"),
     ] {
-        let args = format!("--out @/t/{name} --take-over @/t/2/grades {earlier}");
+        course.copy("t/2/grades", &format!("t/2/{name}"));
+        let args = format!("--out @/t/2/{name} --regrade --vlevel 1 {earlier}");
         assert_eq!(course.grade("t/2", &args), "2: 1 used, 1 left", "{earlier}");
     }
 }
@@ -198,11 +200,12 @@ fn lab_setting_limits_how_many_grace_days_a_student_can_use() {
     for (limit, expected) in
         [(0, "1.6: 0 used, 3 left"), (1, "1.8: 1 used, 2 left"), (5, "2: 2 used, 1 left")]
     {
-        course.write("1/grader.toml", &format!("{SETTINGS}grace-days-per-lab = {limit}\n"));
-        assert_eq!(course.grade("1", ""), expected);
+        course
+            .write("1/grader.toml", &(settings("1") + &format!("grace-days-per-lab = {limit}\n")));
+        assert_eq!(course.grade("1", "--earlier none"), expected);
         assert_contains(&course.overview("1", ""), &format!("at most {limit} in this lab"));
     }
-    course.write("1/grader.toml", &SETTINGS.replace("grace-days", "grace-days-per-lab"));
+    course.write("1/grader.toml", &settings("1").replace("grace-days", "grace-days-per-lab"));
     assert_contains(&course.grade("1", ""), "need both `due` and `grace-days`");
 }
 
@@ -221,7 +224,7 @@ fn latest_grant_of_extra_grace_days_replaces_earlier_grants() {
         assert_eq!(course.grade(lab, &format!("--earlier {earlier}")), expected, "lab {lab}");
         earlier = format!("@/{lab}/grades");
     }
-    course.write("2/list.csv", "id,submitted\nann,Mar 1 at 11am\n");
+    course.write("2/list.csv", "id,submitted\nann,Feb 1 at 11am\n");
     course.write("2/ex.csv", "id,extra-grace-days\nann,2\n");
     assert_eq!(course.grade("2", "--list @/2/list.csv"), "2: 0 used, 4 left");
     course.write("2/ex.csv", "id,due\n");
@@ -251,41 +254,41 @@ fn students_with_the_same_name_do_not_share_grace_days() {
     let course = Course::new();
     course.hand_in("1", 3, "");
     course.write("1/list.csv", "login,name\nann,Ann Lee\n");
-    course.grade("1", "--list @/1/list.csv");
+    course.grade("1", "--list @/1/list.csv --earlier none");
     for (lab, others, expected) in
         [("2", "ann,Ann Lee\n", "2: 2 used, 1 left"), ("3", "", "2: 2 used, 1 left, asks")]
     {
         course.hand_in(lab, 0, "");
         course.rename(&format!("{lab}/class/ann"), &format!("{lab}/class/alee"));
-        course.write(&format!("{lab}/ex.csv"), "id,submitted\nalee,2026-03-03 11:00\n");
+        course
+            .write(&format!("{lab}/ex.csv"), &format!("id,submitted\nalee,2026-0{lab}-03 11:00\n"));
         course.write(&format!("{lab}/list.csv"), &format!("login,name\nalee,Ann Lee\n{others}"));
         let args = format!("--list @/{lab}/list.csv --earlier @/1/grades");
         assert_eq!(course.grade(lab, &args), expected);
+        fs::remove_dir_all(course.path(lab)).expect("removed");
     }
 }
 
 #[test]
-fn grader_warns_when_grace_days_are_used_without_specifying_earlier_labs() {
-    let course = Course::with_two_labs();
-    let warning = |lab: &str| {
-        let class = LoadedClass::load(course.plan(lab, "").expect("a plan"), false).expect("read");
-        let summary = Class::read(&class.plan.out_folder).expect("a summary");
-        grace::describe_missing_earlier_labs(&class.state.term, &summary)
-    };
-    assert_contains(&warning("t/1").expect("a warning"), "no earlier lab is counted: ann.");
-    assert_eq!(warning("t/2"), None);
-    course.grade("t/1", "--earlier none");
-    assert_eq!(warning("t/1"), None);
+fn lab_with_grace_days_is_refused_until_the_earlier_labs_are_named() {
+    let course = Course::new();
+    course.hand_in("1", 1, "");
+    assert_contains(&course.grade("1", ""), "pass `--earlier none`");
+    for (out, setting) in [("a", "[]"), ("b", "['none']")] {
+        course
+            .write("1/grader.toml", &(settings("1") + &format!("[class]\nearlier = {setting}\n")));
+        assert_eq!(course.grade("1", &format!("--out @/1/{out}")), "2: 1 used, 2 left");
+    }
 }
 
 #[test]
-fn export_can_detect_that_an_earlier_lab_was_graded_again() {
+fn earlier_option_copied_from_the_previous_lab_holds_the_late_student() {
     let course = Course::with_two_labs();
-    course.grade("t/3", "--earlier @/t/2/grades");
-    let regraded = || crate::term::regraded_earlier_lab(&course.path("t/3/grades"));
-    assert_eq!(regraded(), None);
-    let ledger = fs::File::open(course.path("t/1/grades/ledger.json")).expect("a ledger");
-    let later = std::time::SystemTime::now() + std::time::Duration::from_mins(1);
-    ledger.set_modified(later).expect("a time");
-    assert!(regraded().is_some_and(|lab| lab.ends_with("t/1/grades")));
+    for earlier in ["none", "@/t/1/grades"] {
+        assert_contains(&course.grade("t/3", &format!("--earlier {earlier}")), ", asks");
+    }
+    assert_eq!(course.grade("t/3", "--earlier @/t/2/grades"), "1.8: 1 used, 0 left");
+    assert_eq!(course.grade("t/1", ""), "2: 1 used, 2 left", "later labs do not count");
+    course.hand_in("t/3", 0, "");
+    assert_eq!(course.grade("t/3", "--earlier none"), "2: 0 used, 3 left");
 }

@@ -110,22 +110,6 @@ fn page_without_hidden_tests_opens_with_the_points_after_the_late_penalty() {
 }
 
 #[test]
-fn hand_graded_points_that_are_copied_from_an_earlier_lab_are_rejected() {
-    let course = CanvasCourse::new(6, 100, &format!("maximum = 100\n{LATE}grace-days = 1"));
-    course.write("ex.csv", "id,hand-graded\n101,1\n102,2\n103,3\n104,3\n105,3\n106,3\n");
-    course.download("subs", &[("abaraada_101_1001", 2)]);
-    course.grade(GRADE);
-    course.download("next", &[("abaraada_101_2001", 2)]);
-    let next = "@/next --exceptions @/ex.csv --earlier @/subs-grades";
-    assert_contains(&course.error(next), "same hand-graded points as the earlier lab");
-    course.write("ex.csv", &course.read("ex.csv").replace("101,1", "101,9"));
-    assert_eq!(
-        course.grade(&format!("{next} --accept-missing")).summary.submissions[0].hand_graded,
-        Some(9.0)
-    );
-}
-
-#[test]
 fn late_upload_without_code_gets_its_hand_graded_points_with_the_penalty() {
     let course = course(100, &format!("maximum = 100\n{LATE}"), "");
     course.download("subs", &[("abaraada_101_1001", 2)]);
@@ -137,4 +121,18 @@ fn late_upload_without_code_gets_its_hand_graded_points_with_the_penalty() {
     }
     let page = course.read("subs-grades/reports/102/student.txt");
     assert_eq!(page.matches("Graded version").count(), 1, "{page}");
+}
+
+#[test]
+fn points_above_the_maximum_are_exported_only_after_an_answer() {
+    for (exceptions, expected) in [
+        ("id,hand-graded\n101,25\n102,20\n", "101=105 102=100"),
+        ("id,hand-graded,points\n101,,108\n102,20,\n", "101=108 102=100"),
+    ] {
+        let course = course(100, "maximum = 100\n", exceptions);
+        let grading = course.grade(GRADE);
+        assert_eq!(grading.exported(), "102=100");
+        let answered = course.grade(&format!("{GRADE} {}", grading.answer("extra-credit")));
+        assert_eq!(answered.exported(), expected);
+    }
 }

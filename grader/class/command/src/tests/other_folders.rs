@@ -46,7 +46,7 @@ fn forgotten_out_option_raises_a_question() {
 #[test]
 fn regrading_into_a_chosen_folder_raises_no_question_in_either_folder() {
     let course = course_with_second_download();
-    for args in ["@/subs --out @/again", "@/subs", &format!("{SECOND} --take-over @/subs-grades")] {
+    for args in ["@/subs --out @/again", "@/subs", &format!("{SECOND} --out @/subs-grades")] {
         assert_eq!(course.grade(args).exported(), "101=80 102=80 103=0", "{args}");
     }
 }
@@ -71,7 +71,7 @@ fn download_of_an_earlier_lab_raises_a_question_even_with_a_chosen_folder() {
     ] {
         let course = CanvasCourse::new(2, 80, &format!("{LATE}grace-days = 2"));
         course.download("1/subs", &first_lab);
-        course.grade("@/1/subs");
+        course.grade("@/1/subs --earlier none");
         course.set(&settings);
         course.download("2/subs", &first_lab);
         assert_contains(&course.grade(args).question().text, "belong to another lab");
@@ -101,4 +101,61 @@ fn download_in_which_everybody_has_new_work_raises_one_question() {
     assert_eq!(grading.exported(), "");
     let answer = grading.answer("same-assignment");
     assert_eq!(course.grade(&format!("@/subs {answer}")).exported(), "101=40 102=40 103=0");
+}
+
+/// Returns a course in which lab 1 has applied `exceptions`, and lab 2 is about to use the same
+/// file. Ben is one day late in lab 2. All three students pass all tests.
+fn course_with_exceptions_of_first_lab(points: &str, exceptions: &str) -> CanvasCourse {
+    let course =
+        CanvasCourse::new(3, 100, &format!("{points}\n{}", LATE.replace("09-18", "09-04")));
+    course.write("ex.csv", exceptions);
+    let uploads = [("abaraada_101_1001", 2), ("bergben_102_1002", 2), ("chenchloe_103_1003", 2)];
+    course.download("lab1", &uploads);
+    course.grade("@/lab1 --exceptions @/ex.csv");
+    course.set(&format!("{points}\n{LATE}"));
+    let uploads =
+        [("abaraada_101_2001", 2), ("bergben_LATE_102_2002", 2), ("chenchloe_103_2003", 2)];
+    course.download("lab2", &uploads);
+    course.write_late_report(&[(102, "Lab 3", "2026-09-18 17:00", "2026-09-19 9:00")]);
+    course
+}
+
+const SECOND_LAB: &str = "@/lab2 --exceptions @/ex.csv --late-report @/late.csv";
+
+#[test]
+fn exceptions_of_another_lab_apply_only_after_an_answer() {
+    let exceptions = "id,due,points\n101,,40\n102,+2 days,\n103,+2 days,\n";
+    for (answer, expected) in
+        [("ignore-lines", "101=100 102=90 103=100"), ("apply-lines", "101=50 102=100 103=100")]
+    {
+        let course = course_with_exceptions_of_first_lab("", exceptions);
+        let grading = course.grade(SECOND_LAB);
+        assert_eq!(grading.exported(), "103=100", "Chloe's extension changes nothing");
+        for args in [format!("{SECOND_LAB} {}", grading.answer(answer)), SECOND_LAB.to_owned()] {
+            assert_eq!(course.grade(&args).exported(), expected);
+        }
+        course.set(&LATE.replace("09-18", "09-04"));
+        let first_lab = course.grade("@/lab1 --exceptions @/ex.csv");
+        assert_eq!(first_lab.exported(), "101=50 102=100 103=100");
+    }
+}
+
+#[test]
+fn copied_exception_can_be_deleted_while_a_new_exception_applies() {
+    let course = course_with_exceptions_of_first_lab("", "id,points\n101,40\n");
+    course.write("ex.csv", "id,points\n101,40\n103,60\n");
+    assert_eq!(course.grade(SECOND_LAB).exported(), "102=90 103=75");
+    course.write("ex.csv", "id,points\n103,60\n");
+    assert_eq!(course.grade(SECOND_LAB).exported(), "101=100 102=90 103=75");
+}
+
+#[test]
+fn hand_graded_points_count_as_copied_only_if_all_are_the_same() {
+    let exceptions = "id,hand-graded\n101,18\n102,20\n103,11\n";
+    let course = course_with_exceptions_of_first_lab("maximum = 100", exceptions);
+    let grading = course.grade(SECOND_LAB);
+    assert_contains(&grading.question().text, "already used for another lab");
+    assert_eq!(grading.exported(), "");
+    course.write("ex.csv", &exceptions.replace("11", "12"));
+    assert_eq!(course.grade(SECOND_LAB).exported(), "101=98 102=90 103=92");
 }

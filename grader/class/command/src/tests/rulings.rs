@@ -6,6 +6,7 @@ use std::process::Command;
 
 use reports::class::{Class, Row, Status};
 
+use super::canvas_course::CanvasCourse;
 use super::test_folder::TestFolder;
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
 use crate::histories::fake_examiner::{FakeExaminer, parse_plan, run_plan};
@@ -122,8 +123,9 @@ fn upload_chosen_by_the_instructor_is_graded_until_the_choice_is_withdrawn() {
         fs::read_to_string(course.path("grades/reports/501/student.txt")).expect("a report");
     assert!(report.contains("the instructor chose the submission that is graded"), "{report}");
 
-    fs::rename(course.path("grades"), course.path("earlier")).expect("moved");
-    assert_eq!(course.points("--take-over @/earlier"), [2.0, 1.0]);
+    for args in ["--regrade --vlevel 1", "--regrade"] {
+        assert_eq!(course.points(args), [2.0, 1.0]);
+    }
     assert_eq!(course.points(&course.offered(0, "--withdraw")), [0.0, 1.0]);
     assert_eq!(course.points(&course.offered(1, "--ignore")), [2.0, 1.0]);
     assert!(course.rows()[0].reason.as_ref().is_some_and(|reason| reason.contains("excluded 1")));
@@ -186,4 +188,36 @@ fn teammate_keeps_the_grade_when_the_uploader_leaves_the_course() {
     course.write("list.csv", &format!("id,name,group\n{others}"));
     assert_eq!(course.points("--list @/list.csv"), [1.0, 2.0, 0.0]);
     assert_eq!(course.points("--list @/list.csv"), [1.0, 2.0, 0.0], "the second time");
+}
+
+#[test]
+fn upload_chosen_for_one_partner_is_graded_for_the_whole_team() {
+    let course = CanvasCourse::new(4, 80, "");
+    course.write_gradebook(80, &["a", "a", "", ""]);
+    let [chloe, dev] = [("chenchloe_103_1003", 1), ("diazdev_104_1004", 1)];
+    course.download("subs", &[("a_101_1001", 2), chloe, dev]);
+    course.grade("@/subs");
+    course.download("subs", &[("a_101_1005", 1), chloe, dev]);
+    let grading = course.grade("@/subs");
+    assert_eq!(grading.exported(), "101=40 102=40 103=40 104=40");
+    let ruling = grading.summary.submissions[0].hand_ins[0].options[0].arguments.replace('\'', "");
+    assert_eq!(course.grade(&format!("@/subs {ruling}")).exported(), "101=80 102=80 103=40 104=40");
+    let withdrawn = course.grade(&format!("@/subs {}", ruling.replace("--use", "--withdraw")));
+    assert_eq!(withdrawn.exported(), "101=40 102=40 103=40 104=40");
+}
+
+#[test]
+fn repair_without_an_edit_holds_the_grade() {
+    let course = CanvasCourse::new(2, 80, "");
+    course.download("subs", &[("abaraada_101_1001", 0), ("bergben_102_1002", 1)]);
+    course.grade("@/subs");
+    course.grade("@/subs --repair 101");
+    let grading = course.grade("@/subs");
+    assert_eq!(grading.exported(), "102=40");
+    let answered = course.grade(&format!("@/subs {}", grading.answer("no-repair")));
+    assert_eq!(answered.exported(), "101=0 102=40");
+    course.write_package("subs-grades/repairs/101", 2, 1001);
+    assert_eq!(course.grade("@/subs").exported(), "101=80 102=40");
+    course.write_package("subs-grades/repairs/ben", 2, 1002);
+    assert!(course.error("@/subs").contains("is not the ID of an upload"));
 }

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use crate::simulation;
 
@@ -27,6 +28,13 @@ impl TestFolder {
     /// Writes the file `name`, and creates its parent folders if needed.
     pub(crate) fn write(&self, name: &str, text: &str) {
         simulation::write(self.path(name), text);
+    }
+
+    /// Replaces the folder `to` with a copy of the folder `from`.
+    pub(crate) fn copy(&self, from: &str, to: &str) {
+        let _ = fs::remove_dir_all(self.path(to));
+        let status = Command::new("cp").arg("-a").args([self.path(from), self.path(to)]).status();
+        assert!(status.expect("cp").success());
     }
 
     /// Writes a Rust package that passes `passes` tests. Packages with different `version`s have

@@ -41,9 +41,15 @@ impl<'a> Scenario<'_, 'a> {
     }
 
     /// Records a possible question if the student has submitted the work `counted`, but has no
-    /// hand-graded points.
+    /// hand-graded points. Also records one if the student has more points than that part is worth.
     pub(super) fn check_hand_graded(&mut self, counted: Option<&Counted>) {
         let (row, policy) = (self.row, self.row.policy);
+        let worth = policy.lab_maximum() - policy.full_score;
+        if let Some(part) = self.hand_graded.filter(|_| worth > 0.0)
+            && self.is_mistyped("hand-graded", part.points, worth)
+        {
+            self.hand_graded = Some(HandGraded { points: 0.0, ..part });
+        }
         // A course may enter these points as a bonus instead, so that no late penalty applies.
         let is_bonus = !policy.has_hand_graded_column && row.exception.bonus.is_some();
         let Some(counted) = counted.filter(|counted| !counted.work.digest.is_empty()) else {

@@ -5,7 +5,7 @@ use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::hand_in::HandIn;
 use crate::policy::UNKNOWN_FULL_SCORE;
-use crate::questions::points::{self, ManualGrade, ManualScale};
+use crate::questions::points::{self, ExcessPoints, ManualGrade, ManualScale};
 use crate::stored_keys;
 
 impl Scenario<'_, '_> {
@@ -23,7 +23,17 @@ impl Scenario<'_, '_> {
                 return None;
             }
         }
-        Some(self.scale_to_maximum(points))
+        let points = self.scale_to_maximum(points);
+        (!self.is_mistyped("points", points, row.policy.lab_maximum())).then_some(points)
+    }
+
+    /// Records a possible question if the `points` in a `column` of the exceptions file exceed
+    /// `maximum`. Returns whether this scenario assumes that the points are a mistake.
+    pub(super) fn is_mistyped(&mut self, column: &str, points: f64, maximum: f64) -> bool {
+        let maximum = rounded(maximum);
+        points > maximum
+            && self.choose(points::above_maximum(&self.row.id, column, points, maximum))
+                == ExcessPoints::Mistyped
     }
 
     /// Handles a maximum score that has changed since the instructor set `points` manually. The

@@ -53,7 +53,7 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
         }
         GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
         GraceProblem::NotCounted => {
-            format!("no earlier lab is counted, although Canvas reports late uploads for `{lab}`")
+            format!("the grace days that were used in the earlier lab `{lab}` are not counted")
         }
         GraceProblem::UnmatchedRows => format!(
             "no row of the earlier lab `{lab}` clearly belongs to the student, and some rows with \
@@ -61,11 +61,11 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
         ),
     };
     let remedy = match cause.problem {
-        GraceProblem::NotCounted => {
-            "pass the previous lab's grades folder with `--earlier`. For the first lab, pass \
-             `--earlier none`"
+        GraceProblem::NotCounted => "pass the previous lab's grades folder with `--earlier`",
+        GraceProblem::UnmatchedRows => "grade both labs with a student list (`--list`)",
+        GraceProblem::UnderReview | GraceProblem::Unfinished => {
+            "run that lab's `grader class` command again, and answer its questions"
         }
-        _ => "finish or correct the grading of that lab first",
     };
     let text = format!(
         "The number of remaining grace days is uncertain, because {reason}. Should the current \

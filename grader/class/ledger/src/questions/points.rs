@@ -2,7 +2,7 @@
 
 use reports::class::{Question, Topic};
 
-use super::TypedDoubt;
+use super::{Completeness, TypedDoubt};
 use crate::doubt::{ACCEPT, Doubt, Role};
 use crate::policy::Policy;
 use crate::stored_keys;
@@ -83,6 +83,48 @@ pub(crate) fn maximum_changed(
         meaning.clone_into(&mut answer.meaning);
     }
     typed
+}
+
+/// Whether points above their maximum in the exceptions file are intended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ExcessPoints {
+    ExtraCredit,
+    Mistyped,
+}
+
+/// Creates the question for `points` in the `column` of the exceptions file that exceed `maximum`.
+pub(crate) fn above_maximum(
+    row: &str,
+    column: &str,
+    points: f64,
+    maximum: f64,
+) -> TypedDoubt<ExcessPoints> {
+    let text = |students: &str| {
+        format!(
+            "The column `{column}` of the `--exceptions` file gives {students} more than the \
+             possible {maximum} points. Is that extra credit? If not, correct the file."
+        )
+    };
+    let facts = ["above maximum", row, column, &points.to_string()];
+    TypedDoubt::new(Doubt::new(Topic::Exception, &facts, &text("this student")))
+        .with_possibility(ExcessPoints::Mistyped, Role::IfDifferent)
+        .with_accept(ExcessPoints::ExtraCredit, "extra-credit", "yes, give these points")
+        .shared_as(&["above maximum", column], &text("these {} students"))
+}
+
+/// Creates the question for work that ran out of time before all its tests had run. Such work may
+/// be correct but slow.
+pub(crate) fn out_of_time(row: &str, digest: &str) -> TypedDoubt<Completeness> {
+    let text = |subject: &str| {
+        format!(
+            "{subject} did not finish the tests within the time limit. Should the unfinished tests \
+             give no points? If not, run the command again with a higher `--submission-time`."
+        )
+    };
+    let facts = [stored_keys::MOST_ARE_OUT_OF_TIME, &format!("{row} {digest}"), ""];
+    let doubt = Doubt::new(Topic::Class, &facts, &text("The submission"));
+    TypedDoubt::about_missing_work(doubt, "keep-score", "yes, count only the finished tests")
+        .shared_as(&[stored_keys::MOST_ARE_OUT_OF_TIME], &text("The submissions of {} students"))
 }
 
 /// Why a student has no hand-graded points.

@@ -39,9 +39,9 @@ pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a s
     )
 }
 
-/// Creates the question for a student who had `score` in an earlier grading (the `--take-over`
-/// folder), but now has nothing that can be graded. `digest` is the hash of any other files that
-/// the student has uploaded.
+/// Creates the question for a student who had `score` before the class was regraded, but now has
+/// nothing that can be graded. `digest` is the hash of any other files that the student has
+/// uploaded.
 pub(crate) fn graded_before_take_over(
     row: &str,
     score: Score,

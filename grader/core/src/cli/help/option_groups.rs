@@ -26,7 +26,7 @@ pub(super) const OPTION_GROUPS: &[(&str, &[&str])] = &[
         ],
     ),
     ("Choose the submission", &["submission", "starter", "reference", "node", "harness"]),
-    ("Review grades", &["answer", "explain", "use", "ignore", "withdraw", "repair", "take-over"]),
+    ("Review grades", &["answer", "explain", "use", "ignore", "withdraw", "repair", "regrade"]),
     ("Export grades", &["export", "assignment"]),
     ("Shrink a failing scenario", &["no-shrink", "shrink-for", "shrink-runs"]),
     (

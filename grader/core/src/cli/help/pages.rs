@@ -248,7 +248,7 @@ pub(super) const HELP_PAGES: &[HelpPage] = &[
     },
     HelpPage {
         command: "report",
-        common_options: Some(&["explain", "export", "html", "json", "markdown", "csv"]),
+        common_options: Some(&["explain", "html", "json", "markdown", "csv"]),
         examples: &[
             ("Show a saved report", "grader report report.json"),
             (
