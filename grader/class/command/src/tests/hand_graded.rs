@@ -136,3 +136,14 @@ fn points_above_the_maximum_are_exported_only_after_an_answer() {
         assert_eq!(answered.exported(), expected);
     }
 }
+
+#[test]
+fn new_upload_holds_the_grade_until_the_hand_graded_points_are_confirmed() {
+    let course = course(100, "maximum = 100\n", "id,hand-graded\n101,18\n102,15\n");
+    course.grade(GRADE);
+    course.download("subs", &[("abaraada_101_1003", 1), ("bergben_LATE_102_1002", 2)]);
+    let grading = course.grade(GRADE);
+    assert_eq!(grading.exported(), "102=95");
+    let answered = course.grade(&format!("{GRADE} {}", grading.answer("same-points")));
+    assert_eq!(answered.exported(), "101=58 102=95");
+}

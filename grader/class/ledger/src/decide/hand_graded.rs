@@ -7,7 +7,7 @@ use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::penalty::HandGraded;
 use crate::policy::Student;
-use crate::questions::points::{self, MissingPoints};
+use crate::questions::points::{self, ManualGrade, MissingPoints};
 
 impl<'a> Scenario<'_, 'a> {
     /// Sets the hand-graded points. `accounts` contain the work of the student's team.
@@ -55,6 +55,7 @@ impl<'a> Scenario<'_, 'a> {
         let Some(counted) = counted.filter(|counted| !counted.work.digest.is_empty()) else {
             return;
         };
+        self.doubt_points_after_new_upload(counted);
         if self.hand_graded.is_some() || is_bonus || !policy.has_hand_graded_part() {
             return;
         }
@@ -62,6 +63,21 @@ impl<'a> Scenario<'_, 'a> {
         if self.choose(doubt) == MissingPoints::NotEnteredYet {
             // Any positive number will do. This scenario only shows that the grade could change.
             self.hand_graded = Some(HandGraded { points: 1.0, is_same_for_team: false });
+        }
+    }
+
+    /// Records a possible question if the hand-graded points were entered for an earlier upload than
+    /// `counted`. The new upload may contain a new document.
+    fn doubt_points_after_new_upload(&mut self, counted: &Counted) {
+        let upload = self.row.ledger.hand_in(&counted.hand_in);
+        let upload = upload.filter(|hand_in| hand_in.handed_in.commit.is_none());
+        let (Some(upload), Some(part)) = (upload, self.hand_graded) else { return };
+        let statement = format!("hand-graded {}", part.points);
+        if self.subject_of(statement, upload.subject()) != upload.subject() {
+            let doubt = points::upload_changed_after_hand_grading(&self.row.id, upload.subject());
+            if self.choose(doubt) == ManualGrade::Outdated {
+                self.hand_graded = Some(HandGraded { points: part.points + 1.0, ..part });
+            }
         }
     }
 }

@@ -36,6 +36,20 @@ pub(crate) fn work_changed_after_manual_grade(
         )
 }
 
+/// Creates the question for a student who uploaded the work `digest` after the instructor had
+/// entered the hand-graded points.
+pub(crate) fn upload_changed_after_hand_grading(
+    row: &str,
+    digest: &str,
+) -> TypedDoubt<ManualGrade> {
+    let text = "The upload has changed since you entered its hand-graded points. Do the points also \
+                apply to the new upload? If not, change `hand-graded` in the `--exceptions` file.";
+    TypedDoubt::new(Doubt::new(Topic::Exception, &["hand-graded upload", row, digest], text))
+        .with_possibility(ManualGrade::Outdated, Role::IfDifferent)
+        .with_accept(ManualGrade::Applies, "same-points", "yes, keep the hand-graded points")
+        .shared_as(&["hand-graded upload"], text)
+}
+
 /// Whether a manual grade keeps its points or is scaled, after the maximum score has changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ManualScale {
