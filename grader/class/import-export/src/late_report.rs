@@ -48,6 +48,8 @@ struct LateUpload {
     /// The student's due date on Canvas.
     due: Option<ZonedDateTime>,
     has_time_of_day: bool,
+    /// The time from the due date on Canvas until the upload, if the report shows it.
+    late_by: Option<SignedDuration>,
 }
 
 impl LateUpload {
@@ -59,6 +61,7 @@ impl LateUpload {
                 platform: "Canvas",
                 is_submitted: true,
                 is_late: true,
+                late_by: self.late_by.map(|exact| (exact, exact)),
                 ..SubmissionStatus::default()
             });
         }
@@ -211,18 +214,13 @@ fn parse(table: &Table, calendar: &Calendar) -> anyhow::Result<Vec<LateUpload>> 
     for (row, (submitted_at, due_at)) in table.rows.iter().zip(all_times) {
         // A line has no time if an instructor has marked an empty submission as late.
         let Some(submitted_at) = submitted_at else { continue };
-        ensure!(
-            has_time_of_day(&row.cells[submitted]),
-            "line {} has a `Submitted Date` without a time of day. Download the report again, and \
-             do not save it from a spreadsheet program",
-            row.line
-        );
         uploads.push(LateUpload {
             id: harmless::line(&row.cells[id]),
             assignment: harmless::line(&row.cells[assignment]),
             submitted: submitted_at.with_time_zone(calendar.zone.clone()),
             due: due_at.map(|due| due.with_time_zone(calendar.zone.clone())),
             has_time_of_day: has_time_of_day(&row.cells[due]),
+            late_by: None,
         });
     }
     Ok(uploads)
@@ -233,18 +231,23 @@ fn has_time_of_day(cell: &str) -> bool {
     cell.contains(':') || cell.replace(',', ".").parse().is_ok_and(|days: f64| days.fract() > 0.0)
 }
 
-/// Removes each due date from `uploads` that is not later than `class_due`.
+/// Computes how late each of `uploads` is on Canvas. Then removes each due date that is not later
+/// than `class_due`.
 fn keep_only_extensions(uploads: &mut [LateUpload], class_due: &ZonedDateTime) {
     let days_later = |due: &ZonedDateTime| (due.date() - class_due.date()).get_days();
-    // A date without a time of day may be in another time zone. If no student has an earlier due
-    // date, the day after the deadline is therefore the deadline itself, and not an extension.
+    // A date without a time of day may be in another time zone, and thus be one day off. That must
+    // be the case if the earliest date is the next day, but an upload was already late before then.
     let earliest = uploads.iter().filter_map(|upload| upload.due.as_ref()).map(days_later).min();
-    let shift = i32::from(earliest == Some(1));
+    let is_early = |upload: &LateUpload| days_after(upload.submitted.timestamp(), class_due) <= 1;
+    let shift = i32::from(earliest == Some(1) && uploads.iter().any(is_early));
     for upload in uploads {
         let mut due = upload.due.take();
         if !upload.has_time_of_day {
-            due = due.and_then(|due| class_due.checked_add((days_later(&due) - shift).days()).ok());
+            let days = due.map(|due| days_later(&due) - shift).filter(|days| *days != 0);
+            due = days.and_then(|days| class_due.checked_add(days.days()).ok());
         }
+        let late_by = due.as_ref().map(|due| upload.submitted.duration_since(due));
+        upload.late_by = late_by.filter(SignedDuration::is_positive);
         upload.due = due.filter(|due| days_after(due.timestamp(), class_due) > 0);
     }
 }

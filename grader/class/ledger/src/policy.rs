@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use class_late_work::lateness::Late;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ZonedDateTime};
+use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 use reports::class::Question;
 use reports::score::{Scheme, Score};
 
@@ -159,6 +159,10 @@ pub struct SubmissionStatus {
     /// Whether the student was granted a new attempt. Downloads omit the earlier attempts.
     pub is_reopened: bool,
     pub is_late: bool,
+    /// The minimum and the maximum time by which the upload is late, if the platform reports it.
+    pub late_by: Option<(SignedDuration, SignedDuration)>,
+    /// Whether the status mentions an extension for the student.
+    pub has_extension: bool,
     /// The parts of the status that could not be parsed.
     pub unknown: Vec<String>,
 }
@@ -170,6 +174,8 @@ pub struct Exception {
     pub submitted: Option<ZonedDateTime>,
     /// The student's own deadline.
     pub due: Option<ZonedDateTime>,
+    /// Whether `due` was written as a length of time, such as `+2 days`.
+    pub is_due_relative: bool,
     /// The final points, regardless of the tests.
     pub points: Option<f64>,
     /// Points that are added, or subtracted if negative.

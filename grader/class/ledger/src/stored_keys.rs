@@ -11,6 +11,7 @@ use reports::units::{count, percent_number};
 
 use crate::penalty::{Adjustment, Cost, Timing, When};
 use crate::policy::{Exception, GraceDoubt, GraceProblem};
+use crate::questions::deadline::Disagreement;
 
 pub(crate) const MOST_ARE_ABSENT: &str =
     "have no submission: is the download whole, and is it this assignment's?";
@@ -45,7 +46,9 @@ pub(crate) fn grace_doubt(GraceDoubt { lab, problem, .. }: &GraceDoubt) -> Strin
     }
 }
 
-/// The facts behind a question about a submission time or a due time.
+/// The facts behind a question about a submission time or a due time. `TwoDueTimes`,
+/// `LateButNotMarked` and `MarkedButOnTime` only give the former IDs of the question about a
+/// [`Disagreement`].
 pub(crate) enum TimeFacts<'a> {
     TwoDueTimes { own: &'a ZonedDateTime, other: &'a ZonedDateTime, is_other_listed: bool },
     TwoTimes { listed: &'a ZonedDateTime, by_platform: When, uploaded: Option<Timestamp> },
@@ -157,6 +160,21 @@ pub fn manual_points(points: f64) -> String {
 /// grade to `points`.
 pub fn maximum_for_manual_points(points: f64) -> String {
     format!("maximum for points {points}")
+}
+
+/// Returns the key that records a disagreement with the deadline of the `course`.
+pub(crate) fn deadlines(course: &ZonedDateTime, found: &Disagreement) -> String {
+    let Disagreement { earliest, latest, provisional, .. } = *found;
+    format!("deadlines {} {}, {earliest} {latest}", course.timestamp(), provisional as u8)
+}
+
+/// Returns whether `key` was created by [`deadlines`], and may be about the same two deadlines.
+pub(crate) fn may_be_same(key: &str, course: &ZonedDateTime, found: &Disagreement) -> bool {
+    let Some((start, range)) = key.split_once(", ") else { return false };
+    let bounds: Vec<Timestamp> = range.split(' ').flat_map(str::parse).collect();
+    let [earliest, latest] = bounds[..] else { return false };
+    let overlaps = earliest <= found.latest && found.earliest <= latest;
+    overlaps && deadlines(course, found).starts_with(start)
 }
 
 pub(crate) fn submitted_time(time: &ZonedDateTime) -> String {

@@ -229,9 +229,9 @@ fn grader_asks_about_submission_times_only_if_a_penalty_is_possible() {
     );
     dir.write("grader.toml", LATE_SETTINGS);
     let asked = run_for_output(&dir, &format!("{MOODLE_ARGS} --no-run"), 124);
-    assert!(asked.contains("2 questions for you") && !asked.contains("(Ann)"), "{asked}");
+    assert!(asked.contains("2 questions for you") && !asked.contains("Grace period"), "{asked}");
     dir.write("grader.toml", &LATE_SETTINGS.replace("days = 3\npenalty = 10\n", ""));
-    paste_answer(&dir, &asked, "on-time", 0);
+    paste_answer(&dir, &asked, "course-deadline", 0);
 }
 
 /// Earlier `grader` versions used a hash of a question's text as the question's ID. If this test

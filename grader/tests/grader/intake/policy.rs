@@ -110,7 +110,9 @@ fn grader_uses_the_configured_branch_including_late_commits_by_staff() {
         add_commits(&dir, student, &[("01T09:00", if student == "ann" { "good" } else { "bad" })]);
         if student == "bob" {
             write_files(&dir, &[package_files("class/bob/", "good")]);
-            run_git(&dir, student, "commit -q -a -m fix --author=T<ta@example.edu>", "03T09:00");
+            // With equal dates, a commit of another author would look like a squash on GitLab.
+            let fix = "commit -q -a -m x --author=T<ta@example.edu> --date=2026-12-03T08:00-05:00";
+            run_git(&dir, student, fix, "03T09:00");
         }
         run_git(&dir, student, "checkout -q -", "01T09:00");
     }
@@ -124,7 +126,7 @@ fn grader_uses_the_configured_branch_including_late_commits_by_staff() {
         summary_rows(&dir),
         str![[r#"
 ann||4.0|commit f69e6c0f24; the graded commit is from the branch `lab3`
-bob||4.0|commit c3b0e08a52; the graded commit is from the branch `lab3`
+bob||4.0|commit cdef71dfaa; the graded commit is from the branch `lab3`
 
 "#]]
     );
@@ -161,22 +163,23 @@ fn grader_asks_only_about_uncertain_submission_times_from_moodle() {
     for (name, way) in names.into_iter().zip(["good", "half", "half", "half"]) {
         write_files(&dir, &[package_files(&(upload(name) + "lab/"), way)]);
     }
-    let worksheet = |of_cy: &str, remark: &str| {
+    let worksheet = |of_cy: &str, remarks: [&str; 2]| {
+        let [cy_remark, dee_remark] = remarks;
         let text = format!(
             "Identifier,Full name,Group,Status,Last modified (submission)\n\
              Participant 11,Ann Lee,one,Submitted for grading,2026-12-01 10:00\n\
              Participant 12,Bob Ohm,one,Submitted for grading,2026-12-01 10:00\n\
-             Participant 13,Cy Ray,two,Submitted for grading{remark},{of_cy}\n\
-             Participant 14,Dee Fox,six,Submitted for grading{remark},2026-12-02 10:00\n"
+             Participant 13,Cy Ray,two,Submitted for grading{cy_remark},{of_cy}\n\
+             Participant 14,Dee Fox,six,Submitted for grading{dee_remark},2026-12-02 10:00\n"
         );
         dir.write("list.csv", &text);
     };
     dir.write("grader.toml", LATE_SETTINGS);
-    worksheet("2026-12-02 10:00", "");
+    worksheet("2026-12-02 10:00", ["", ""]);
     let asked = unwrap_lines(&run_for_output(&dir, "class class --list list.csv", 124));
     assert!(asked.contains("2 questions for you"), "{asked}");
     assert!(
-        asked.contains("which upload is the latest") && asked.contains("of 2 students"),
+        asked.contains("which upload is the latest") && asked.contains("Which deadline applies?"),
         "{asked}"
     );
     run_for_output(&dir, "class class --list list.csv --answer all=accept", 0);
@@ -184,10 +187,10 @@ fn grader_asks_only_about_uncertain_submission_times_from_moodle() {
     // Cy adds `report.pdf` to the upload. The new file explains one change of the submission time,
     // so `grader` asks only about the second change.
     dir.write(&(upload("Cy Ray_13") + "report.pdf"), "%PDF-1.4");
-    worksheet("2026-12-02 11:00", " - 1 day late");
+    worksheet("2026-12-02 11:00", [" - 11 hours 1 min late", " - 10 hours 1 min late"]);
     run_for_output(&dir, "class class --list list.csv", 0);
     assert_eq!(row_points(&dir), ["4.0", "4.0", "2.7", "2.7"]);
-    worksheet("2026-12-02 12:00", " - 1 day late");
+    worksheet("2026-12-02 12:00", [" - 12 hours 1 min late", " - 10 hours 1 min late"]);
     assert!(
         run_for_output(&dir, "class class --list list.csv", 124)
             .contains("is now later than before")

@@ -153,10 +153,12 @@ impl Course {
             let (id, name) = (self.platform_id(index), NAMES[index]);
             let grade = |lab| student.grades.get(&lab).map_or_default(f64::to_string);
             let _ = if self.platform == Platform::Moodle {
-                let status = match student.uploads.last().map(|work| work.days_late) {
-                    None => "No submission",
-                    Some(0) => "Submitted for grading",
-                    Some(_) => "Submitted for grading - 10 hours late",
+                let status = match student.uploads.last() {
+                    None => "No submission".to_owned(),
+                    Some(work) if work.days_late == 0 => "Submitted for grading".to_owned(),
+                    Some(work) => {
+                        format!("Submitted for grading - {} days 10 hours late", work.days_late - 1)
+                    }
                 };
                 let time =
                     student.uploads.last().map_or("-".to_owned(), |work| self.upload_time(work));

@@ -29,20 +29,16 @@ pub(super) fn convert_shared_answers(
     let rows = plan.summary.iter().flat_map(|class| &class.submissions);
     let settled_ids: names::Ids<'_> =
         rows.filter(|row| row.questions.is_empty()).map(|row| &*row.id).collect();
-    for grade in decision
-        .grades
-        .iter()
-        .filter(|grade| settled_ids.cover(&grade.row) && !state.answers.is_empty())
-    {
-        let is_open = |id: &String| !state.ledger.answers.contains_key(id);
-        let shared_doubts: Vec<_> = grade
-            .doubts
-            .iter()
-            .filter(|doubt| doubt.for_many.is_some() && is_open(&doubt.id))
-            .collect();
-        for doubt in shared_doubts
-            .into_iter()
-            .filter(|doubt| matches!(doubt.topic, Topic::Late | Topic::Class))
+    let (settled, open): (Vec<&Grade>, Vec<&Grade>) =
+        decision.grades.iter().partition(|grade| settled_ids.cover(&grade.row));
+    for doubt in settled.iter().flat_map(|grade| &grade.doubts) {
+        // A question about the deadline has one ID for all rows. It may be open in another row.
+        let mut open_questions = open.iter().flat_map(|grade| &grade.questions);
+        if !state.answers.is_empty()
+            && doubt.for_many.is_some()
+            && matches!(doubt.topic, Topic::Late | Topic::Class)
+            && !state.ledger.answers.contains_key(&doubt.id)
+            && open_questions.all(|question| question.id != doubt.id)
         {
             state.answers.accept(&doubt.question());
             state.ledger.answers.insert(doubt.id.clone(), ACCEPT.to_owned());

@@ -69,6 +69,11 @@ impl Moment {
         self.zone == ParsedZone::Missing
     }
 
+    /// Returns whether the text had a time of day, and not only a date.
+    pub fn has_time_of_day(&self) -> bool {
+        self.time.is_some()
+    }
+
     /// Returns the order of day and month, if only one order gives a valid date.
     pub fn order(&self) -> Option<DateOrder> {
         match self.day {

@@ -5,15 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::class::Topic;
 
 use super::team_changes::TeamChanges;
+use super::times::platform_deadline::find_disagreement;
 use crate::hand_in::{HandIn, Kind};
 use crate::ledger::Ledger;
 use crate::policy::{Policy, Student};
+use crate::questions::deadline::Disagreement;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ClassFacts {
-    /// Whether the submission time is known for most students. If not, the course probably lists
-    /// times only for late students.
+    /// Whether the download or the student list has a submission time for any student.
     pub(super) has_times: bool,
+    /// The platform's deadline for the class, if it differs from the deadline of the course.
+    pub(super) disagreement: Option<Disagreement>,
+    /// The lowest serial number among the current uploads that the platform marks as late.
+    pub(super) first_late_serial: Option<u64>,
     /// Whether the members of most groups submitted different work. If so, the groups may be
     /// tutorial classes rather than teams that submit together.
     pub(super) may_have_tutorials: bool,
@@ -28,9 +33,13 @@ pub(super) struct ClassFacts {
 impl ClassFacts {
     pub(super) fn new(ledger: &Ledger, policy: &Policy) -> Self {
         let mut questions = policy.students.iter().flat_map(|student| &student.questions);
+        let present = ledger.present(ledger.accounts.keys());
+        let marked = present.filter(|hand_in| hand_in.handed_in.is_late == Some(true));
         Self {
             has_unowned_upload: questions.any(|question| question.topic == Topic::Student),
-            has_times: most_have_times(ledger, policy),
+            has_times: policy.students.iter().any(|student| has_time(ledger, student)),
+            disagreement: find_disagreement(policy),
+            first_late_serial: marked.map(HandIn::serial).filter(|serial| *serial > 0).min(),
             may_have_tutorials: most_groups_are_divided(ledger, policy),
             common_authors: common_authors(ledger),
             team_changes: TeamChanges::new(ledger, policy),
@@ -49,18 +58,12 @@ fn current_packages<'a>(
     })
 }
 
-fn most_have_times(ledger: &Ledger, policy: &Policy) -> bool {
-    let mut with_work = 0;
-    let mut with_time = 0;
-    for student in policy.students.iter() {
-        let Some(hand_in) = current_packages(ledger, student).next() else { continue };
-        let has_time = student.listing.submitted.is_some()
+fn has_time(ledger: &Ledger, student: &Student) -> bool {
+    current_packages(ledger, student).any(|hand_in| {
+        student.listing.submitted.is_some()
             || hand_in.handed_in.time.is_some()
-            || hand_in.kind() == Kind::WorkingTree;
-        with_work += 1;
-        with_time += usize::from(has_time);
-    }
-    with_time * 2 > with_work
+            || hand_in.kind() == Kind::WorkingTree
+    })
 }
 
 fn most_groups_are_divided(ledger: &Ledger, policy: &Policy) -> bool {

@@ -8,24 +8,26 @@ use reports::class::ListedHandIn;
 
 use super::candidate::Candidate;
 use super::explanation_options;
-use super::outcome::rounded;
+use super::outcome::{evaluate, rounded};
 use super::row::RowContext;
 use super::teams::Relation;
 use crate::grade::{Counted, Grade, Rule, other_report};
 use crate::hand_in::{Kind, Source, Work, WorkKind};
 use crate::history::{local, short};
-use crate::penalty::When;
+use crate::penalty::{Deadline, When};
 
 /// Lists everything that the student of `row` handed in, oldest first. Each entry explains why it
 /// is or is not used for the student's `grade`.
 pub(super) fn list(row: &RowContext<'_>, grade: &Grade) -> Vec<ListedHandIn> {
-    let explainer = Explainer { row, counted: grade.counted.as_deref() };
+    let deadline = evaluate(row, &[]).deadline;
+    let explainer = Explainer { row, deadline, counted: grade.counted.as_deref() };
     let hand_ins = explainer.hand_ins_to_list();
     hand_ins.iter().map(|candidate| explainer.entry(candidate, hand_ins.len())).collect()
 }
 
 struct Explainer<'r, 'a> {
     row: &'r RowContext<'a>,
+    deadline: Deadline<'r>,
     counted: Option<&'r Counted>,
 }
 
@@ -112,7 +114,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
     }
 
     fn describe(&self, candidate: &Candidate<'_>, work: &Work, reason: &str) -> ListedHandIn {
-        let deadline = self.row.deadline();
+        let deadline = self.deadline;
         let mut entry = ListedHandIn::new(&self.label(candidate), reason);
         let is_graded = self.counted_from(candidate).is_some();
         entry.options = explanation_options::list(self.row, candidate, is_graded);
@@ -186,7 +188,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
             return "no submission of this student has been graded yet";
         };
         let work = candidate.hand_in.work();
-        let deadline = self.row.deadline();
+        let deadline = self.deadline;
         let cost = deadline.cost(candidate.when);
         let are_commits = candidate.kind() == Kind::Commit && graded.kind() == Kind::Commit;
         // Of several commits with the same penalty, only the last one is tested.

@@ -44,9 +44,8 @@ impl<'a> Scenario<'_, 'a> {
         };
         self.settle_hand_graded(&accounts);
         let current = self.current_uploads(&accounts);
-        if let Some(latest) = current.0.last() {
-            self.settle_deadline(latest, self.listed_times_for(latest, &current));
-        }
+        let identify = |upload| self.timed_upload(upload, self.listed_times_for(upload, &current));
+        self.settle_deadline(current.0.last().map(identify));
         if let Some(mut pinned) = pinned {
             pinned.candidate = self.with_time(pinned.candidate, &current);
             return Ok(Some(pinned));

@@ -101,8 +101,8 @@ impl<'a> Scenario<'_, 'a> {
                 self.doubt_completeness(upload.reopened_question(status.platform), When::ON_TIME);
             }
         }
-        if let Some(late) = &row.policy.late
-            && let Some(due) = row.deadline().due
+        if let Some(late) = self.deadline.late
+            && let Some(due) = self.deadline.due
             && *due > late.due
             && due.timestamp() > row.policy.now
         {

@@ -68,7 +68,7 @@ struct Tested {
 
 /// Grades `row`, assuming the `supposed` values for some uncertain facts. Every other uncertain
 /// fact gets the instructor's answer, or its default value if there is no answer.
-pub(super) fn evaluate<'a>(row: &RowContext<'a>, supposed: &[Supposition]) -> Outcome<'a> {
+pub(super) fn evaluate<'a>(row: &'a RowContext<'_>, supposed: &[Supposition]) -> Outcome<'a> {
     let mut scenario = Scenario::new(row, supposed);
     scenario.settle_grace_days();
     let selection = scenario.select_work();

@@ -5,6 +5,7 @@ use reports::score::Score;
 
 use super::candidate::Candidate;
 use super::class_facts::ClassFacts;
+use super::times::platform_deadline::PlatformRules;
 use crate::hand_in::Kind;
 use crate::ledger::{Ledger, TestResult};
 use crate::penalty::Deadline;
@@ -20,6 +21,8 @@ pub(super) struct RowContext<'a> {
     /// The folder of the package that this row grades. Set only if the upload has several packages,
     /// and the class summary names the student's rows after their folders.
     pub(super) folder: Option<&'a str>,
+    /// Set if the platform has another deadline for the class than the course.
+    pub(super) platform_rules: Option<PlatformRules>,
 }
 
 impl<'a> RowContext<'a> {
@@ -36,7 +39,10 @@ impl<'a> RowContext<'a> {
         };
         let folder_exception = folder.and_then(|folder| student.exceptions_by_folder.get(folder));
         let exception = folder_exception.unwrap_or(&student.exception);
-        Self { ledger, policy, facts, student, exception, id, folder }
+        let deadlines = facts.disagreement.zip(policy.late.as_ref());
+        let platform_rules = deadlines
+            .map(|(found, late)| PlatformRules::new(&found, late, &student.listing, exception));
+        Self { ledger, policy, facts, student, exception, id, folder, platform_rules }
     }
 
     /// Returns the hand-ins in `account`, except those that `--accept-missing` has excluded.

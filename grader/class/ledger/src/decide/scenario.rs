@@ -40,8 +40,8 @@ pub(super) struct RaisedDoubt {
 /// such as whether an upload was on time.
 pub(super) struct Scenario<'r, 'a> {
     pub(super) row: &'r RowContext<'a>,
-    supposed: &'r [Supposition],
-    pub(super) deadline: Deadline<'a>,
+    supposed: Vec<Supposition>,
+    pub(super) deadline: Deadline<'r>,
     pub(super) membership: Membership,
     pub(super) hand_graded: Option<HandGraded>,
     pub(super) raised: Vec<RaisedDoubt>,
@@ -52,10 +52,10 @@ pub(super) struct Scenario<'r, 'a> {
 }
 
 impl<'r, 'a> Scenario<'r, 'a> {
-    pub(super) fn new(row: &'r RowContext<'a>, supposed: &'r [Supposition]) -> Self {
+    pub(super) fn new(row: &'r RowContext<'a>, supposed: &[Supposition]) -> Self {
         Self {
             row,
-            supposed,
+            supposed: supposed.to_vec(),
             deadline: row.deadline(),
             membership: Membership::default(),
             hand_graded: None,

@@ -216,7 +216,7 @@ impl<'r, 'a> Weighing<'r, 'a> {
     }
 
     /// Grades the row with the `supposed` choices, the last of which is `choice`.
-    fn suppose(&self, supposed: &[Supposition], choice: &Choice) -> Outcome<'a> {
+    fn suppose(&self, supposed: &[Supposition], choice: &Choice) -> Outcome<'r> {
         let mut outcome = evaluate(self.row, supposed);
         let has_failed_before_tests = outcome.status.is_some_and(|status| !status.has_report());
         if has_failed_before_tests && choice.may_be_incomplete {

@@ -13,7 +13,8 @@
 //! | [`work`] | which upload or repair is graded, and whether work is missing |
 //! | [`downloads`] | a download that may be wrong or outdated, and new work after a ruling |
 //! | [`teams`] | a team that has changed since it submitted work |
-//! | [`times`] | submission times and deadlines |
+//! | [`times`] | submission times |
+//! | [`deadline`] | which deadline applies if the course and the platform disagree |
 //! | [`grace`] | the grace days that earlier labs have used |
 //! | [`commits`] | the dates of commits, and incomplete clones |
 //! | [`branches`] | which branch is graded |
@@ -22,6 +23,7 @@
 pub(crate) mod branches;
 pub(crate) mod class;
 pub(crate) mod commits;
+pub(crate) mod deadline;
 pub(crate) mod downloads;
 pub(crate) mod grace;
 pub(crate) mod points;

@@ -1,12 +1,13 @@
-//! Doubts about submission times and deadlines.
+//! Doubts about submission times.
 
 use class_late_work::time::shown;
 use jiff::{Timestamp, ZonedDateTime};
 use reports::class::Topic;
 
+use super::deadline::DueSource;
 use super::{Cause, Completeness, TypedDoubt};
 use crate::doubt::{Doubt, Role, id_of};
-use crate::penalty::{Timing, When};
+use crate::penalty::When;
 use crate::stored_keys::{self, TimeFacts};
 
 const OUTDATED_FILE: Cause = Cause {
@@ -17,13 +18,6 @@ const OUTDATED_FILE: Cause = Cause {
     name: "provisional-grades",
     meaning: "yes, use the grades that the summary shows",
 };
-
-/// Which of two conflicting deadlines applies.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DueTime {
-    Own,
-    Other,
-}
 
 /// The assumed arrival time of an upload whose real time is not known reliably. The grade is also
 /// computed with `OneDayLater` and `TooLate`, to find out whether the time matters.
@@ -60,12 +54,11 @@ pub(crate) enum Draft {
     NotGraded,
 }
 
-/// Whether the submission time or the course platform's status (such as "late") decides if an
-/// upload is late, when the two disagree.
+/// Whether a remark in the student's status on the course platform affects the grade.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LatenessSource {
-    Time,
-    Status,
+pub(crate) enum Remark {
+    Ignored,
+    Relevant,
 }
 
 /// The facts about an upload that go into the ID of a question about its submission time.
@@ -100,26 +93,10 @@ impl TimedUpload<'_> {
             .with_former_id(&[row, &former_key])
     }
 
-    /// Creates the question for a student with two different deadlines. `own` is the deadline that
-    /// is used for the student. `other` comes from the student list if `is_other_listed` is true,
-    /// and otherwise from `grader.toml`.
-    pub(crate) fn has_two_deadlines(
-        self,
-        own: &ZonedDateTime,
-        other: &ZonedDateTime,
-        is_other_listed: bool,
-    ) -> TypedDoubt<DueTime> {
-        let source = if is_other_listed { "the student list" } else { "`grader.toml`" };
-        let text = format!(
-            "The student's deadline is set to {}, but {source} specifies {}. Is the first deadline \
-             correct? If not, correct `due` in the `--exceptions` file.",
-            shown(own),
-            shown(other)
-        );
-        let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed };
-        TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
-            .with_possibility(DueTime::Other, Role::IfDifferent)
-            .with_accept(DueTime::Own, "first-deadline", "yes, use the first of the two deadlines")
+    /// Returns every ID under which an answer about these `facts` may be stored.
+    pub(crate) fn ids(self, facts: &TimeFacts<'_>) -> Vec<String> {
+        let Doubt { id, former_ids, .. } = self.doubt(Topic::Late, facts, "");
+        [vec![id], former_ids].concat()
     }
 
     /// Creates the question for a student whose files have changed, although the student list or
@@ -145,16 +122,22 @@ impl TimedUpload<'_> {
         )
     }
 
-    /// Creates the question for a partner's upload that the platform has stopped marking as late.
-    /// [`DueTime::Other`] stands for the partner's deadline.
-    pub(crate) fn mark_was_removed(self) -> TypedDoubt<DueTime> {
-        let text = "A partner's upload was marked as late in an earlier download, but is on time \
-                    now. The partner has probably got an extension on the platform. Does that \
-                    extension apply to the whole team?";
+    /// Creates the question for a team's upload that arrived after the deadline, but lacks the
+    /// platform's mark "late". [`DueSource::Platform`] stands for the uploader's deadline.
+    pub(crate) fn partner_has_extension(self) -> TypedDoubt<DueSource> {
+        let text = "A partner uploaded the team's work after the deadline, but the platform does \
+                    not mark the upload as late. The partner probably has an extension on the \
+                    platform. Does that extension apply to the whole team?";
         let facts = ["mark removed", self.row, self.digest];
         TypedDoubt::new(Doubt::new(Topic::Late, &facts, text))
-            .with_answer(DueTime::Own, "still-late", "no, keep the late days", Role::IfDifferent)
-            .with_accept(DueTime::Other, "on-time", "yes, treat the upload as on time")
+            .with_answer(
+                DueSource::Course,
+                "still-late",
+                "no, the upload is late",
+                Role::IfDifferent,
+            )
+            .with_accept(DueSource::Platform, "on-time", "yes, treat the upload as on time")
+            .shared_as(&["partner-extension"], text)
     }
 
     /// Creates the question for an upload that is on time, although `platform` reports a late
@@ -291,8 +274,8 @@ impl TimedUpload<'_> {
             .shared_as(&["marked", platform, &is_late.to_string()], &text)
     }
 
-    /// Creates the question for an upload without a submission time, in a class whose uploads
-    /// normally have a time.
+    /// Creates the question for an upload without a submission time, in a class in which other
+    /// uploads have a time.
     pub(crate) fn missing_time_question(self) -> TypedDoubt<Arrival> {
         let text = "The submission time of this upload is unknown, although other uploads have a \
                     time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
@@ -323,53 +306,17 @@ impl TimedUpload<'_> {
         self,
         platform: &str,
         remarks: &[String],
-    ) -> TypedDoubt<LatenessSource> {
+    ) -> TypedDoubt<Remark> {
         let text = format!(
             "The student's status on {platform} contains the remark `{}`, which `grader` does not \
              understand. Can the remark be ignored? If the remark grants an extension, set `due` \
              in the `--exceptions` file.",
             remarks.join(" - ")
         );
-        let doubt =
-            self.doubt(Topic::Late, &TimeFacts::UnknownRemarks { platform, remarks }, &text);
-        time_or_status(doubt, "ignore-remark", "yes, ignore the remark")
-    }
-
-    /// Creates the question for an upload that arrived after the deadline, although the course
-    /// platform does not mark it as late.
-    pub(crate) fn late_but_unmarked_question(
-        self,
-        timing: Timing<'_>,
-    ) -> TypedDoubt<LatenessSource> {
-        let platform = timing.platform;
-        let text = format!(
-            "{platform} does not mark the upload as late, but `grader` treats the upload as late: \
-             {}. Is the upload really late? {CORRECT_THE_DEADLINE}",
-            timing.deadline.explain(timing.when, platform).unwrap_or_default()
-        );
-        let for_many = format!(
-            "{platform} does not mark the uploads of {{}} students as late, but `grader` treats \
-             these uploads as late. Are the uploads really late? {CORRECT_THE_DEADLINE}"
-        );
-        let doubt = self.doubt(Topic::Late, &TimeFacts::LateButNotMarked(timing), &text);
-        time_or_status(doubt, "late", "yes, keep the late penalty")
-            .shared_as(&["unmarked", platform], &for_many)
-    }
-
-    /// Creates the question for an upload that arrived before the deadline, although the course
-    /// platform marks it as late.
-    pub(crate) fn marked_but_on_time_question(self, platform: &str) -> TypedDoubt<LatenessSource> {
-        let text = format!(
-            "{platform} marks the upload as late, but `grader` treats the upload as on time. Was \
-             the upload on time? {CORRECT_THE_DEADLINE}"
-        );
-        let for_many = format!(
-            "{platform} marks the uploads of {{}} students as late, but `grader` treats these \
-             uploads as on time. Were the uploads on time? {CORRECT_THE_DEADLINE}"
-        );
-        let doubt = self.doubt(Topic::Late, &TimeFacts::MarkedButOnTime { platform }, &text);
-        time_or_status(doubt, "on-time", "yes, apply no late penalty")
-            .shared_as(&["overdue", platform], &for_many)
+        let facts = TimeFacts::UnknownRemarks { platform, remarks };
+        TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
+            .with_possibility(Remark::Relevant, Role::IfDifferent)
+            .with_accept(Remark::Ignored, "ignore-remark", "yes, ignore the remark")
     }
 
     /// Creates the question for a student who seems to have submitted work, but has no upload in
@@ -425,9 +372,6 @@ impl TimedUpload<'_> {
     }
 }
 
-const CORRECT_THE_DEADLINE: &str =
-    "If not, correct `due` or `time-zone` in the `[late]` table of `grader.toml`.";
-
 /// Rewords `doubt`, which is about the time of an upload, to name the outdated report as its cause.
 pub(crate) fn with_outdated_report(mut doubt: TypedDoubt<Arrival>) -> TypedDoubt<Arrival> {
     let text = "The report on late assignments has no time for the current upload, so the report \
@@ -442,12 +386,4 @@ fn arrival(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<Arrival> {
         .with_possibility(Arrival::OneDayLater, Role::IfDifferent)
         .with_possibility(Arrival::TooLate, Role::IfDifferent)
         .with_accept(Arrival::AsAssumed, name, if_accepted)
-}
-
-fn time_or_status(doubt: Doubt, name: &str, if_accepted: &str) -> TypedDoubt<LatenessSource> {
-    TypedDoubt::new(doubt).with_possibility(LatenessSource::Status, Role::IfDifferent).with_accept(
-        LatenessSource::Time,
-        name,
-        if_accepted,
-    )
 }

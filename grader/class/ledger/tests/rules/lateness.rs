@@ -2,8 +2,8 @@
 
 use reports::class::HandedIn;
 
-use crate::check;
-use crate::class::{at, zoned};
+use crate::class::{Class, at, zoned};
+use crate::{check, describe};
 
 #[test]
 fn late_penalty_grows_with_each_day_after_the_deadline() {
@@ -38,12 +38,12 @@ fn late_penalty_grows_with_each_day_after_the_deadline() {
             "a 0.9",
         ),
         (
-            "an extension that is too early",
+            "an earlier deadline in the student list",
             |class| {
-                class.students[0].exception.due = Some(zoned(-5));
+                class.students[0].listing.due = Some(zoned(-5));
                 class.upload_by("ann", "a", -1);
             },
-            "a 0.9, asks accept",
+            "a 0.9, asks course-deadline/accept",
         ),
     ]);
 }
@@ -172,7 +172,7 @@ fn upload_needs_review_if_marked_as_draft_or_wrongly_marked_as_late() {
                 class.listed_upload("a", 1);
                 class.set_status(|status| status.is_submitted = true);
             },
-            "a 0.9, asks accept",
+            "a 0.9, asks platform-deadline/accept",
         ),
         (
             "only the status is late",
@@ -180,7 +180,7 @@ fn upload_needs_review_if_marked_as_draft_or_wrongly_marked_as_late() {
                 class.listed_upload("a", -1);
                 class.set_status(|status| status.is_late = true);
             },
-            "a 1, asks accept",
+            "a 1, asks platform-deadline/accept",
         ),
         (
             "a draft",
@@ -199,4 +199,14 @@ fn upload_needs_review_if_marked_as_draft_or_wrongly_marked_as_late() {
             "bad 0",
         ),
     ]);
+}
+
+#[test]
+fn upload_without_a_time_needs_review_if_the_list_has_a_time_for_any_other_student() {
+    let mut class = Class::new();
+    class.upload("a", HandedIn::default());
+    class.students[1].exception.submitted = Some(zoned(1));
+    assert_eq!(describe(&class.grade().grades[0]), "a 1");
+    class.students[1].listing.submitted = Some(zoned(1));
+    assert_eq!(describe(&class.grade().grades[0]), "a 1, asks accept");
 }

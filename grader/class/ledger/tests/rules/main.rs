@@ -5,6 +5,7 @@
 
 mod class;
 mod commits;
+mod deadlines;
 mod downloads;
 mod lateness;
 mod question_ids;

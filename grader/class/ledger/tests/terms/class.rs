@@ -290,9 +290,12 @@ impl<'a> Class<'a> {
             }
             Platform::Moodle => {
                 student.listing.submitted = Some(zoned(upload.hour));
+                student.listing.due =
+                    student.exception.due.clone().filter(|_| team.has_stated_times);
                 student.listing.status = team.has_stated_times.then(|| SubmissionStatus {
                     is_submitted: true,
                     is_late: upload.hour > extension_hours,
+                    has_extension: extension_hours > 0,
                     ..SubmissionStatus::default()
                 });
             }

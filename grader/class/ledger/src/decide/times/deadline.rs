@@ -1,12 +1,17 @@
 //! Determines a student's deadline and the grace days that the student can use.
 
-use super::Stated;
-use crate::decide::candidate::Candidate;
-use crate::decide::scenario::Scenario;
-use crate::questions::grace::{self, GraceCount, GraceUsed};
-use crate::questions::times::DueTime;
+use class_late_work::lateness::Late;
 
-impl<'a> Scenario<'_, 'a> {
+use super::platform_deadline::differ;
+use crate::decide::scenario::Scenario;
+use crate::doubt::id_of;
+use crate::penalty::{Timing, When};
+use crate::questions::deadline::{Disagreement, DueSource};
+use crate::questions::grace::{self, GraceCount, GraceUsed};
+use crate::questions::times::TimedUpload;
+use crate::stored_keys::{self, TimeFacts};
+
+impl<'r> Scenario<'r, '_> {
     /// Sets the number of grace days that the student can use. The instructor may be asked if the
     /// days used in earlier labs are not final.
     pub(in crate::decide) fn settle_grace_days(&mut self) {
@@ -33,28 +38,81 @@ impl<'a> Scenario<'_, 'a> {
         self.deadline.grace_left = row.policy.grace_left_in_lab(student, spent);
     }
 
-    /// Records a possible question for the instructor if the student's own deadline conflicts with
-    /// the student list or with the settings. `upload` is the team's latest upload.
-    pub(in crate::decide) fn settle_deadline(
-        &mut self,
-        upload: &Candidate<'a>,
-        stated: Stated<'_>,
-    ) {
-        let (Some(late), Some(own)) = (self.deadline.late, self.deadline.due) else { return };
-        let timed = self.timed_upload(upload, stated);
-        if let Some(listed) = &self.row.student.listing.due
-            && *listed != late.due
-            && listed != own
-            && self.choose(timed.has_two_deadlines(own, listed, true)) == DueTime::Other
-        {
-            self.deadline.due = Some(listed);
+    /// Sets the student's deadline. The instructor may be asked if the course and the platform
+    /// disagree. `latest` is the team's latest upload. It is needed for the question's former IDs.
+    pub(in crate::decide) fn settle_deadline(&mut self, latest: Option<TimedUpload<'_>>) {
+        if let Some(late) = self.deadline.late {
+            self.settle_class_deadline(late, latest);
+            self.settle_own_deadline(late, latest);
         }
-        // An extension is supposed to override the deadline of the class. Only an extension that
-        // makes the deadline earlier is suspicious.
-        if *own < late.due
-            && self.choose(timed.has_two_deadlines(own, &late.due, false)) == DueTime::Other
-        {
-            self.deadline.due = Some(&late.due);
+    }
+
+    fn settle_class_deadline(&mut self, late: &Late, latest: Option<TimedUpload<'_>>) {
+        let row = self.row;
+        let Some((found, rules)) = row.facts.disagreement.zip(row.platform_rules.as_ref()) else {
+            return;
+        };
+        let mut typed = found.question(&late.due);
+        // Further uploads narrow the range of the platform's deadline, and thus change the ID. An
+        // earlier answer still applies if its range overlaps with the current range.
+        let statements = row.ledger.statements.get(&row.student.id).into_iter().flatten();
+        let same = statements.filter(|(key, _)| stored_keys::may_be_same(key, &late.due, &found));
+        typed.doubt.former_ids.extend(same.map(|(key, _)| id_of(&[key])));
+        self.subject_of(stored_keys::deadlines(&late.due, &found), "");
+        if let Some(upload) = latest {
+            let platform = found.platform;
+            let when = upload.stated_time.map_or_default(When::At);
+            let timing =
+                Timing { deadline: self.deadline, when, platform, saves_grace_days: false };
+            let former_questions: &[TimeFacts<'_>] = match found.provisional {
+                DueSource::Course => {
+                    &[TimeFacts::LateButNotMarked(timing), TimeFacts::MarkedButOnTime { platform }]
+                }
+                DueSource::Platform => &[TimeFacts::TwoDueTimes {
+                    own: &rules.late.due,
+                    other: &late.due,
+                    is_other_listed: false,
+                }],
+            };
+            typed.doubt.former_ids.extend(former_questions.iter().flat_map(|old| upload.ids(old)));
+        }
+        if self.choose(typed) == DueSource::Platform {
+            self.deadline.late = Some(&rules.late);
+            self.deadline.due = rules.due.as_ref();
+        } else if row.exception.due.is_none() {
+            self.deadline.due.take_if(|listed| **listed < late.due || **listed == rules.late.due);
+        }
+    }
+
+    /// Handles a deadline in the student list that contradicts the student's exception, or that is
+    /// earlier than the deadline of the class.
+    fn settle_own_deadline(&mut self, late: &'r Late, latest: Option<TimedUpload<'_>>) {
+        let row = self.row;
+        let listed = row.student.listing.due.as_ref();
+        let Some(listed) = listed.filter(|listed| differ(listed, &late.due)) else { return };
+        let (provisional, own, other) = match &row.exception.due {
+            Some(excepted) if differ(excepted, listed) => (DueSource::Course, excepted, listed),
+            None if *listed < late.due && row.platform_rules.is_none() => {
+                (DueSource::Platform, listed, &late.due)
+            }
+            _ => return,
+        };
+        let course = row.exception.due.as_ref().unwrap_or(&late.due);
+        let time = listed.timestamp();
+        let platform = "the student list";
+        let found = Disagreement { platform, earliest: time, latest: time, provisional };
+        let mut typed = found.question(course);
+        let former = TimeFacts::TwoDueTimes { own, other, is_other_listed: other == listed };
+        typed.doubt.former_ids = latest.map_or_default(|upload| upload.ids(&former));
+        // The question about the class covers the student if `listed` follows from the platform's
+        // deadline. An answer that was given for this student has priority.
+        let rules = row.platform_rules.as_ref();
+        let is_covered = rules
+            .is_some_and(|rules| rules.late.due == *listed || rules.due.as_ref() == Some(listed));
+        let is_answered = |id| row.ledger.answers.contains_key(id);
+        if !is_covered || typed.doubt.former_ids.iter().chain([&typed.doubt.id]).any(is_answered) {
+            let is_course = self.choose(typed) == DueSource::Course;
+            self.deadline.due = Some(if is_course { course } else { listed });
         }
     }
 }

@@ -6,10 +6,12 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `deadline` | determines the student's deadline and grace days |
+//! | `platform_deadline` | infers the platform's deadline from the student list |
 //! | `stated` | applies a time from the student list or the exceptions |
-//! | `status` | compares the time with the status in a platform's list |
+//! | `status` | handles drafts and unknown remarks in a platform's list |
 
 mod deadline;
+pub(super) mod platform_deadline;
 mod stated;
 mod status;
 
@@ -21,7 +23,8 @@ use super::scenario::Scenario;
 use crate::hand_in::Kind;
 use crate::penalty::When;
 use crate::policy::LateMark;
-use crate::questions::times::{Arrival, DueTime, TimeSource, TimedUpload, with_outdated_report};
+use crate::questions::deadline::DueSource;
+use crate::questions::times::{Arrival, TimeSource, TimedUpload, with_outdated_report};
 use crate::questions::{Completeness, TypedDoubt};
 pub(super) use stated::Stated;
 
@@ -59,12 +62,16 @@ impl<'r, 'a> Scenario<'r, 'a> {
             }
         }
         if let Some(status) = stated.status.filter(|_| hand_in.work().is_package()) {
-            self.compare_with_status(upload, status, stated);
+            self.doubt_status(upload, status, stated);
         }
     }
 
     /// Returns the data that identifies `upload` in a question about its submission time.
-    fn timed_upload(&self, upload: &Candidate<'a>, stated: Stated<'_>) -> TimedUpload<'r> {
+    pub(super) fn timed_upload(
+        &self,
+        upload: &Candidate<'a>,
+        stated: Stated<'_>,
+    ) -> TimedUpload<'r> {
         TimedUpload {
             row: &self.row.id,
             digest: upload.digest(),
@@ -89,11 +96,15 @@ impl<'r, 'a> Scenario<'r, 'a> {
                         && hand_in.handed_in.is_late == Some(true)
                         && hand_in.first_seen < upload.hand_in.first_seen
                 });
-                if let Some(marked) = marked.filter(|_| serial > 0)
-                    && self.choose(self.timed_upload(upload, stated).mark_was_removed())
-                        == DueTime::Own
+                // The platform numbers the uploads of the class in the order of their arrival.
+                let follows_late_upload =
+                    row.facts.first_late_serial.is_some_and(|first| first < serial);
+                if (follows_late_upload || (marked.is_some() && serial > 0))
+                    && self.choose(self.timed_upload(upload, stated).partner_has_extension())
+                        == DueSource::Course
                 {
-                    upload.when = marked.hand_in.stated_time.map_or(marked.when, When::At);
+                    let time = marked.and_then(|marked| marked.hand_in.stated_time);
+                    upload.when = time.map_or(When::MarkedLate, When::At);
                 }
             }
             _ => {}
@@ -131,7 +142,7 @@ impl<'r, 'a> Scenario<'r, 'a> {
     ) {
         let may_conflict = match by_platform {
             When::At(time) => time != listed.timestamp(),
-            // If the list also says "late", `compare_with_status` asks about the deadline instead.
+            // If the list also says "late", `settle_deadline` asks about the deadline instead.
             When::MarkedLate if stated.status.is_some_and(|status| status.is_late) => false,
             When::MarkedLate => self.cost(by_platform) > self.cost(upload.when),
             other => other == When::ON_TIME,
@@ -152,19 +163,26 @@ impl<'r, 'a> Scenario<'r, 'a> {
         let row = self.row;
         let timed = self.timed_upload(upload, stated);
         let is_late = self.cost(upload.when).is_late;
-        let doubt = match upload.when {
+        let due = self.deadline.due.unwrap_or(&late.due);
+        let is_platform_later =
+            row.platform_rules.as_ref().is_some_and(|rules| rules.late.due > *due);
+        let arrival = match upload.when {
             When::MarkedLate if late.has_cost() || is_late => {
                 let platform = upload.hand_in.handed_in.platform;
                 let platform = platform.map_or_default(|name| name.to_string());
-                timed.is_marked_late(&row.student.id, &platform, is_late)
+                self.choose_arrival(
+                    timed.is_marked_late(&row.student.id, &platform, is_late),
+                    upload,
+                )
             }
             // A platform's list has a time for every upload, unless the list is outdated.
             When::Unknown if row.facts.has_times || stated.status.is_some() => {
-                timed.missing_time_question()
+                self.choose(timed.missing_time_question())
             }
+            // The upload met the platform's deadline, but may have missed the course's deadline.
+            When::DaysLate(0) if is_platform_later => self.choose(timed.missing_time_question()),
             _ => return,
         };
-        let arrival = self.choose_arrival(doubt, upload);
         upload.when = self.time_of_arrival(arrival, upload.when);
     }
 

@@ -25,9 +25,6 @@ pub(in crate::decide) struct Stated<'a> {
     /// The submission time in the table of exceptions.
     pub(in crate::decide) excepted: Option<&'a ZonedDateTime>,
     pub(super) status: Option<&'a SubmissionStatus>,
-    /// Whether the platform may have used a different deadline than the one that applies to this
-    /// student. Its "late" status is then not comparable.
-    pub(super) has_other_due: bool,
 }
 
 impl<'a> Stated<'a> {
@@ -53,14 +50,10 @@ impl<'a> Stated<'a> {
         let statuses: Vec<&SubmissionStatus> =
             owners.iter().filter_map(|owner| owner.listing.status.as_ref()).collect();
         let status = statuses.iter().find(|status| status.is_submitted).or(statuses.first());
-        let owner_has_other_due = owners.iter().any(|owner| {
-            owner.exception.due.is_some() || owner.listing.due != row.student.listing.due
-        });
         Self {
             listed: owners.iter().find_map(|owner| owner.listing.submitted.as_ref()),
             excepted,
             status: status.copied(),
-            has_other_due: row.exception.due.is_some() || owner_has_other_due,
         }
     }
 
