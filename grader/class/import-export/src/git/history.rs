@@ -64,7 +64,7 @@ pub fn read(repository: &Repository, known: &[&str]) -> io::Result<History> {
         let is_known =
             |branch: &Branch| known.iter().any(|name| local(name) == local(&branch.name));
         history.branches.extend(older.into_iter().filter(is_known));
-        history.is_shallow = repository.is_shallow();
+        history.is_shallow = repository.is_shallow() || history.commits.len() == MAX_COMMITS;
         history.is_single_branch = repository.is_single_branch;
         let is_merged = history.ancestors(head);
         let mut tips: Vec<usize> = history.branches.iter().map(|branch| branch.tip).collect();

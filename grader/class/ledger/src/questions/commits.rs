@@ -117,8 +117,8 @@ pub(crate) fn older_than_parent(repository: &str, commit: &Commit) -> TypedDoubt
 /// Creates the question for a `commit` that looks like a squash merge after the deadline. The clone
 /// does not contain the original commits, so their dates are unknown.
 pub(crate) fn squashed(repository: &str, commit: &Commit) -> TypedDoubt<CommitDate> {
-    const ADVICE: &str = "Was the work finished on time? To let `grader` check the original \
-        commits, fetch them in each clone. For GitHub, run \
+    const ADVICE: &str = "Was the work finished on time, or is it a fix by your staff? To let \
+        `grader` check the original commits, fetch them in each clone. For GitHub, run \
         `git fetch origin '+refs/pull/*/head:refs/remotes/pull/*'`. For GitLab, run \
         `git fetch origin '+refs/merge-requests/*/head:refs/remotes/merge-requests/*'`. You can \
         also set `submitted` in the `--exceptions` file.";

@@ -1,10 +1,11 @@
 //! Examples for repositories. Commits are listed newest first.
 
+use class_late_work::lateness::Late;
 use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::history::{Branch, History};
 
 use crate::check;
-use crate::class::{Class, time};
+use crate::class::{Class, time, zoned};
 
 /// Turns the newest commit into the branch `lab`, which forks from the oldest commit.
 fn fork(history: &mut History) {
@@ -180,7 +181,7 @@ fn grader_asks_whether_a_late_commit_by_another_committer_is_a_squash() {
             "a 0.8, asks written/accept",
         ),
         (
-            "a fix that one of the staff wrote and another committed",
+            "a request that one of the staff opened and another merged",
             |class| {
                 class.policy.staff = vec!["ta".to_owned()];
                 class.clone_repository(&[("b", 25), ("bad", -1), ("starter", -99)], |history| {
@@ -189,7 +190,7 @@ fn grader_asks_whether_a_late_commit_by_another_committer_is_a_squash() {
                     history.commits[0].committer_email.clear();
                 });
             },
-            "b 1",
+            "b 0.8, asks earlier/accept",
         ),
     ]);
 }
@@ -366,4 +367,18 @@ fn unrelated_branches_stay_ignored_after_the_instructor_chooses_a_commit() {
             "other 1",
         ),
     ]);
+}
+
+#[test]
+fn best_commit_is_found_among_more_than_eleven_late_days() {
+    let mut class = Class::new();
+    class.policy.late = Late::new(Some(zoned(0)), None, Some(5.0)).expect("valid");
+    let ids: Vec<String> = (0..15)
+        .map(|day| if day == 12 { "good".to_owned() } else { format!("bad{day}") })
+        .collect();
+    let mut commits: Vec<(&str, i64)> =
+        ids.iter().map(String::as_str).zip((0..).step_by(24)).collect();
+    commits.reverse();
+    class.clone_repository(&commits, |_| {});
+    assert_eq!(crate::describe(&class.grade().grades[0]), "good 0.4");
 }

@@ -189,11 +189,8 @@ impl<'a> Scenario<'_, 'a> {
         let mut squashes: Vec<usize> = (0..history.commits.len()).rev().collect();
         squashes.retain(|index| {
             let commit = &history.commits[*index];
-            // A commit by the course staff is treated as a fix to the student's work, even if it
-            // looks like a squash merge.
             self.cost_at(commit.time).is_late
-                && (commit.is_squash
-                    || (!self.is_by_staff(commit) && looks_like_squash(history, *index)))
+                && (commit.is_squash || looks_like_squash(history, *index))
                 && !has_known_original(history, *index, gone)
         });
         for index in squashes.into_iter().take(MAX_SQUASHES) {
@@ -205,8 +202,8 @@ impl<'a> Scenario<'_, 'a> {
     }
 
     /// Gives each commit by the course staff the time of its parents, so that a fix by the staff
-    /// does not make the student's work late. Skips commits that only copy a branch, such as squash
-    /// merges, because they contain the student's own work.
+    /// does not make the student's work late. Skips commits that copy a branch or look like a
+    /// squash merge, because they may contain the student's own work.
     fn backdate_staff_commits(&self, dates: &mut Dates<'_>, gone: &[Candidate<'a>]) {
         let history = dates.history;
         for (index, commit) in history.commits.iter().enumerate() {
@@ -215,6 +212,7 @@ impl<'a> Scenario<'_, 'a> {
                 && !commit.parents.is_empty()
                 && !commit.parents.iter().any(|parent| dates.is_in_future(*parent))
                 && !is_copy_of_branch(history, index, gone)
+                && !looks_like_squash(history, index)
             {
                 dates.use_parent_dates(&[index]);
             }

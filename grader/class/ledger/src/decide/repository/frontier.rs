@@ -5,8 +5,8 @@ use super::Repository;
 use crate::decide::scenario::Scenario;
 use crate::penalty::Cost;
 
-/// Maximum number of commits that are tested for one branch or tag. If there are more, the last
-/// commit and the commits with the lowest late penalties are kept.
+/// Maximum number of commits with the same late penalty that are tested for one branch or tag.
+/// There are several such commits only if branches were merged later. The newest have priority.
 const MAX_COMMITS: usize = 11;
 
 /// A branch that was merged without a merge commit, for example by squashing. The search treats
@@ -39,13 +39,10 @@ impl Scenario<'_, '_> {
                 }
             }
         }
-        found.sort_by(|a, b| {
-            self.commit_cost(repository, *a).compare(self.commit_cost(repository, *b))
-        });
-        if found.len() > MAX_COMMITS {
-            found.drain(MAX_COMMITS - 1..found.len() - 1);
-        }
-        found
+        let cost = |index: &usize| self.commit_cost(repository, *index);
+        found.sort_by(|a, b| cost(a).compare(cost(b)));
+        let same_cost = found.chunk_by(|a, b| cost(a) == cost(b));
+        same_cost.flat_map(|commits| commits.iter().take(MAX_COMMITS)).copied().collect()
     }
 
     /// Walks from `tip` to its ancestors. Returns each commit that has a lower late penalty than
