@@ -158,7 +158,9 @@ impl Exceptions {
             let reason = Some(harmless::line(located_cell(table, row, reason).1))
                 .filter(|text| !text.is_empty());
             let (ids, has_id) = (id_cells(table, row), table.cell(row, Column::Id).is_some());
-            let exception = Exception { submitted, due, points, bonus, reason };
+            let due_cell = located_cell(table, row, find_column(Column::Due)).1;
+            let is_due_relative = column::parse_extension(due_cell).is_some();
+            let exception = Exception { submitted, due, is_due_relative, points, bonus, reason };
             Ok(ExceptionLine {
                 number: row.line,
                 ids,

@@ -277,11 +277,11 @@ pub fn listings(
     for (listing, (id, columns)) in listings.iter_mut().zip(students) {
         let Some((status, until)) = platforms::status(columns) else { continue };
         listing.status = Some(status);
-        let Some((until, due)) = until.zip(due) else { continue };
+        let Some(until) = until.filter(|_| due.is_some()) else { continue };
         let until = calendar.resolve(&until, Meaning::Due).map_err(|reason| {
             Error::input(format!("column `Status` of the student list, student `{id}`: {reason}"))
         })?;
-        listing.due = listing.due.take().max(Some(until.max(due.clone())));
+        listing.due = listing.due.take().max(Some(until));
     }
     Ok(listings)
 }

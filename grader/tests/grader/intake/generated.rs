@@ -187,7 +187,7 @@ fn path_in_download(
                 &team.unwrap_or(name),
                 day > 1,
                 id,
-                9000 + 2 * id + file_index,
+                9000 * usize::from(day) + 2 * id + file_index,
                 file_name,
             )
         }

@@ -196,16 +196,18 @@ fn conflicts_between_the_moodle_worksheet_and_the_uploads_need_review() {
     yes, grade the draft:
       … --answer 'eaa0f93e=grade-draft'
 
+  1 (Bob), 2 (Cy): Your deadline is 2026-12-01 23:59 EST, but according to Moodle, the deadline is 2026-12-02 10:00 EST
+  or later. Which deadline applies? If your files are wrong, you can instead correct `due` or `time-zone` in
+  `grader.toml`, or `due` in the `--exceptions` file.
+    follow Moodle:
+      … --answer 'f979d2ca=platform-deadline'
+    use your deadline:
+      … --answer 'f979d2ca=course-deadline'
+
   1 (Bob): The student's status on Moodle contains the remark `Grace period used`, which `grader` does not understand.
   Can the remark be ignored? If the remark grants an extension, set `due` in the `--exceptions` file.
     yes, ignore the remark:
       … --answer '2d7dcf1d=ignore-remark'
-
-  2 (Cy): Moodle does not mark the upload as late, but `grader` treats the upload as late: submitted 1 day late, so the
-  late penalty is 10 % (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST). Is the upload really late? If not,
-  correct `due` or `time-zone` in the `[late]` table of `grader.toml`.
-    yes, keep the late penalty:
-      … --answer 'bf1c8715=late'
 
   3 (Dee): The course platform reports that the student submitted work, but the download contains no upload from the
   student. Should the student get 0 points? If not, download the uploads again.

@@ -3,6 +3,7 @@
 mod canvas_course;
 mod canvas_files;
 mod copies;
+mod deadlines;
 mod grace;
 mod hand_graded;
 mod other_folders;

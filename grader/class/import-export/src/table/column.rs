@@ -171,6 +171,15 @@ pub(crate) fn times_near(
         }
     }
     let resolve = |((place, text), moment): (&(String, &str), &Option<Moment>)| {
+        // The date alone determines the late days only if the deadline is the end of a day.
+        ensure!(
+            meaning == Meaning::Due
+                || moment.as_ref().is_none_or(Moment::has_time_of_day)
+                || due.is_some_and(|due| due.hour() == 23 && due.minute() == 59),
+            "{place}: {text:?} is a date without a time of day, so the late days are unknown. Add \
+             the time. If the file is from a platform, download the file again, and do not save \
+             it from a spreadsheet program"
+        );
         let time = moment.as_ref().map(|moment| calendar.resolve(moment, meaning)).transpose();
         time.map_err(|error| anyhow!("{place}, {text:?}: {error}"))
     };
@@ -209,7 +218,7 @@ pub(crate) fn deadlines(
 
 /// Parses the length of a deadline extension, such as `+2 days` or `36h`. A bare number means days,
 /// because a spreadsheet turns `+2` into `2`.
-fn parse_extension(text: &str) -> Option<Span> {
+pub(crate) fn parse_extension(text: &str) -> Option<Span> {
     let text = text.trim_start_matches(['\'', '=']).trim_start_matches('+').trim_start();
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
