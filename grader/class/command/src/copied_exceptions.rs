@@ -107,7 +107,7 @@ fn remove_copied(
 /// Returns a hash of `exception` that is the same in every lab, or `None` if the exception changes
 /// no grade. Grades folders store these hashes.
 fn fingerprint(exception: &Exception, plan: &ClassPlan) -> Option<String> {
-    let Exception { submitted, due, points, bonus, reason } = exception;
+    let Exception { submitted, due, points, bonus, reason, .. } = exception;
     // `+2 days` means another time in each lab, so use the length of the extension.
     let deadlines = due.as_ref().zip(plan.late.as_ref());
     let extension = deadlines.map(|(own, late)| own.datetime().duration_since(late.due.datetime()));

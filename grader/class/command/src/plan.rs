@@ -29,7 +29,6 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::SubmissionKind;
 use crate::journal;
 use crate::lock::FolderLock;
-use crate::regrade::EARLIER_FOLDER;
 use crate::rulings::RulingArgs;
 use crate::settings::Settings;
 use crate::workers::DEFAULT_SUBMISSION_TIME;
@@ -90,8 +89,6 @@ pub struct ClassPlan {
     pub repair: Vec<String>,
     /// Whether the stored test results may be set aside if their settings differ (`--regrade`).
     pub(crate) may_regrade: bool,
-    /// The class summary from before the last regrading.
-    pub(crate) before_regrade: Option<Class>,
     /// The shard of the class that this invocation grades.
     pub shard: Shard,
     /// Wall-clock seconds that each submission took in an earlier grading, keyed by row ID. They
@@ -294,7 +291,6 @@ impl ClassPlan {
             is_preview,
             list,
             summary,
-            before_regrade: Class::read(&out.join(EARLIER_FOLDER)).ok(),
             canvas_files,
             out_folder: out,
             is_out_chosen: args.out.is_some(),

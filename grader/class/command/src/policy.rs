@@ -15,8 +15,7 @@ use class_ledger::ledger::{Ledger, Owner};
 use class_ledger::policy::{Policy, Student};
 use grader_go::plan::course::Course;
 use jiff::Timestamp;
-use reports::class::{Row, Status, Topic};
-use reports::score::Score;
+use reports::class::Topic;
 
 use crate::exit::{Result, Stop};
 use crate::journal::{self, RecordedGrades};
@@ -172,7 +171,6 @@ fn build_students(
     }
     let used_grace = plan.grace_days.map(|_| grace::used_grace_days(members, &mut state.term));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
-    let earlier_scores = scores_only_before_regrade(plan, grades);
     let mut students = Vec::with_capacity(members.len());
     for (member, listing) in members.iter().zip(listings) {
         let id_prefix = format!("{}/", member.id);
@@ -199,26 +197,10 @@ fn build_students(
             grace: used_grace.next().unwrap_or_default(),
             extra_grace_days: extras().filter_map(|extras| extras.grace_days).max(),
             hand_graded: extras().find_map(|extras| extras.hand_graded),
-            earlier_score: earlier_scores.get(&*member.id).copied(),
             questions: member.questions.clone(),
         });
     }
     Ok(students)
-}
-
-/// Returns the scores above 0 from before the last regrading whose rows have no submission in
-/// `grades`, keyed by row ID.
-fn scores_only_before_regrade<'a>(
-    plan: &'a ClassPlan,
-    grades: &RecordedGrades,
-) -> BTreeMap<&'a str, Score> {
-    let earlier_rows = plan.before_regrade.iter().flat_map(|class| &class.submissions);
-    let is_only_in_earlier = |row: &&Row| {
-        row.progress() != Status::NoSubmission
-            && row.score.points > 0.0
-            && !grades.get(&row.id).is_some_and(journal::JournalEntry::has_work)
-    };
-    earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row.score)).collect()
 }
 
 /// The ledger records which submission times and manual grades the instructor has specified for a

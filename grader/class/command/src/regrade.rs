@@ -9,6 +9,7 @@ use reports::class::{self, Class};
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::journal::JOURNAL_FILE;
+use crate::state::LEDGER_FILE;
 use crate::{removed_rows, results};
 
 /// The subfolder of the grades folder that contains the summary, the journal and the reports from
@@ -18,6 +19,12 @@ pub(crate) const EARLIER_FOLDER: &str = "earlier";
 /// Moves the journal and the reports in the grades folder `out` to its subfolder `earlier`. The
 /// previous content of that subfolder moves to `earlier/earlier`. `summary` is the class's summary.
 pub(crate) fn set_results_aside(out: &Path, summary: Option<&Class>) -> Result<()> {
+    if !out.join(LEDGER_FILE).exists() && summary.is_some() {
+        return Err(Stop::usage(
+            "this grades folder is from version 1.2 or earlier, and must be converted before it can \
+             be regraded. Run the command once with the earlier settings and without `--regrade`",
+        ));
+    }
     move_results(out, summary).map_err(|error| {
         let earlier = out.join(EARLIER_FOLDER);
         let message = format!("cannot move the old results to `{}`: {error}", earlier.display());

@@ -34,8 +34,6 @@ const OTHER_LAB_DIFFERENCE: SignedDuration = SignedDuration::from_hours(7 * 24);
 pub struct LateReport {
     /// The title of the assignment. `None` if the report has no line for this lab.
     pub assignment: Option<String>,
-    /// The title of the last assignment that was due before this lab and has late uploads.
-    pub earlier_assignment: Option<String>,
     /// The times of each late student, keyed by the normalized Canvas user ID.
     students: BTreeMap<String, LateUpload>,
 }
@@ -109,11 +107,6 @@ impl LateReport {
                 gap.abs().as_hours() / 24
             );
         }
-        let is_earlier = |upload: &&LateUpload| {
-            !is_for_lab(upload) && offset(upload).is_some_and(|gap| gap <= -MAX_DUE_DIFFERENCE)
-        };
-        let earlier = uploads.iter().filter(is_earlier).max_by_key(|upload| offset(upload));
-        let earlier_assignment = earlier.map(|upload| upload.assignment.clone());
         let titles = uploads.iter().filter(is_for_lab).map(|upload| upload.assignment.clone());
         let mut titles: BTreeSet<String> = titles.collect();
         ensure!(
@@ -128,7 +121,7 @@ impl LateReport {
         // A student who is in two sections may have two lines.
         uploads.sort_by_key(|upload| upload.submitted.timestamp());
         let students = uploads.into_iter().map(|upload| (key(&upload.id), upload)).collect();
-        Ok(Self { assignment, earlier_assignment, students })
+        Ok(Self { assignment, students })
     }
 
     /// Returns the number of students with a late upload.

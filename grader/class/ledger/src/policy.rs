@@ -7,7 +7,7 @@ use class_late_work::lateness::Late;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 use reports::class::Question;
-use reports::score::{Scheme, Score};
+use reports::score::Scheme;
 
 use crate::doubt::Doubt;
 use crate::history::Commit;
@@ -109,9 +109,6 @@ pub struct Student {
     pub extra_grace_days: Option<u64>,
     /// The hand-graded points in the student's own line of the table of exceptions.
     pub hand_graded: Option<f64>,
-    /// The student's score in the earlier grades folder that was passed with `--take-over`. `None`
-    /// if the student had no work there.
-    pub earlier_score: Option<Score>,
     /// The unanswered questions about which student an upload belongs to.
     pub questions: Vec<Question>,
 }
@@ -216,8 +213,7 @@ pub enum GraceProblem {
     /// No grade in the earlier lab clearly belongs to the student. The student may still have one,
     /// because some grades that used grace days match no student or several students.
     UnmatchedRows,
-    /// The platform reports late uploads for the earlier lab, but the instructor has not said which
-    /// labs came before this one.
+    /// The student has used grace days in an earlier lab that the instructor has not named.
     NotCounted,
 }
 

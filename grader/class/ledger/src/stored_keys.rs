@@ -22,7 +22,6 @@ pub(crate) const MOST_ARE_UNTESTED: &str =
     "implement nothing that is tested: are the suites this lab's?";
 pub(crate) const GROUPS_ARE_TEAMS: &str = "groups are teams";
 pub(crate) const VIOLATIONS_COST_POINTS: &str = "violations cost points";
-pub(crate) const TAKEN_OVER: &str = "taken over";
 pub(crate) const SINGLE_BRANCH: &str = "one branch";
 pub(crate) const REWRITTEN_HISTORY: &str =
     "Its history was rewritten after a late commit was graded: which time counts?";

@@ -102,7 +102,6 @@ impl Invocation<'_> {
         let out = self.folders.folder();
         if plan.may_regrade && journal::is_outdated(out, &params, plan.seed_given)? {
             regrade::set_results_aside(out, plan.summary.as_ref())?;
-            plan.before_regrade.clone_from(&plan.summary);
         }
         let mut journal = Journal::open(out, &mut params, plan.seed_given)?;
         if journal.grades.rows().next().is_none() {

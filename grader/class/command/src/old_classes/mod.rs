@@ -53,8 +53,6 @@ pub(crate) fn convert_journal(class: &mut LoadedClass, grades: &mut RecordedGrad
 /// the students' teams, and the commits that are read for these grades. The answers need the
 /// questions that the converted rows raise.
 pub(crate) fn convert_rows(decider: &mut Decider<'_>, grades: &mut RecordedGrades) -> Result<()> {
-    let LoadedClass { plan, state, roster, .. } = &mut decider.class;
-    rows::keep_removed_commits(plan, &roster.members, &mut state.ledger);
     if !rows::has_old_rows(grades) {
         return Ok(());
     }

@@ -25,7 +25,7 @@ use crate::exit::Result;
 use crate::journal::{self, JournalEntry, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::record::Recorder;
-use crate::state::{self, ClassState};
+use crate::state::ClassState;
 
 /// A placeholder for the folder name in the ledger key of a commit. It marks a commit that an older
 /// grader version graded, and keeps that record separate from the current record of the same
@@ -268,23 +268,6 @@ fn record_removed_commit(ledger: &mut Ledger, account: &str, handed_in: &HandedI
         ..HandIn::default()
     };
     ledger.account_mut(account).hand_ins.insert(removed.key(), removed.into());
-}
-
-/// Preserves the late penalties of students who removed a graded commit from their git history.
-/// This is needed only when a grades folder without a ledger (the record of all submissions) is
-/// regraded.
-pub(super) fn keep_removed_commits(plan: &ClassPlan, members: &[Member], ledger: &mut Ledger) {
-    let is_old = !plan.out_folder.join(state::LEDGER_FILE).exists();
-    for row in plan.before_regrade.iter().filter(|_| is_old).flat_map(|class| &class.submissions) {
-        let member = members.iter().find(|member| member.id == row.id);
-        let Some(account) = member.and_then(|member| member.accounts.first()) else { continue };
-        let history = ledger.history(account);
-        let commit = row.handed_in.commit.as_ref().filter(|_| row.handed_in.branch.is_none());
-        let is_gone =
-            history.zip(commit).is_some_and(|(history, id)| history.position(id).is_none());
-        let not_before = row.handed_in.not_before.or(row.handed_in.time.filter(|_| is_gone));
-        record_removed_commit(ledger, account, &HandedIn { not_before, ..HandedIn::default() });
-    }
 }
 
 /// For each grade that the instructor set by hand, records in `ledger` the maximum score that

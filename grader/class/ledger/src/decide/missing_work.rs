@@ -62,7 +62,7 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         let digest = &counted.work.digest;
-        let doubt = work::upload_is_gone(&row.id, digest, row.class_due(), student.earlier_score);
+        let doubt = work::upload_is_gone(&row.id, digest, row.class_due());
         match self.choose(doubt) {
             MissingUpload::StillCounts => {}
             MissingUpload::Deleted => counted.when = When::Never,
@@ -107,10 +107,6 @@ impl<'a> Scenario<'_, 'a> {
             && due.timestamp() > row.policy.now
         {
             self.doubt_completeness(upload.running_extension_question(due), When::ON_TIME);
-        }
-        if let Some(score) = row.student.earlier_score.filter(|_| !row.policy.accepts_missing) {
-            let doubt = work::graded_before_take_over(&row.id, score, digest);
-            self.doubt_completeness(doubt, When::ON_TIME);
         }
     }
 }

@@ -156,6 +156,10 @@ impl<'a> Scenario<'_, 'a> {
             tested.earned = Some(0.0);
         } else if let Some(result) = self.row.result(&counted.work.digest) {
             let counts = self.interpret_result(result, &mut counted);
+            if result.status == Status::OutOfTime {
+                let doubt = points::out_of_time(&self.row.id, &counted.work.digest);
+                self.doubt_completeness(doubt, counted.when);
+            }
             tested.status = Some(result.status);
             tested.earned = Some(self.row.policy.scheme.score(&counts).rounded().points);
         } else {

@@ -99,6 +99,24 @@ impl TimedUpload<'_> {
         [vec![id], former_ids].concat()
     }
 
+    /// Creates the question for an exception whose deadline `own` is before the deadline `other` of
+    /// the class. [`DueSource::Platform`] stands for the exception.
+    pub(crate) fn has_early_exception(
+        self,
+        own: &ZonedDateTime,
+        other: &ZonedDateTime,
+    ) -> TypedDoubt<DueSource> {
+        let text = format!(
+            "The `--exceptions` file gives the student the deadline {}, which is earlier than the \
+             deadline of the class. Should the earlier deadline apply? If not, correct the file.",
+            shown(own)
+        );
+        let facts = TimeFacts::TwoDueTimes { own, other, is_other_listed: false };
+        TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
+            .with_possibility(DueSource::Course, Role::IfDifferent)
+            .with_accept(DueSource::Platform, "earlier-deadline", "yes, use the earlier deadline")
+    }
+
     /// Creates the question for a student whose files have changed, although the student list or
     /// the `--exceptions` file still shows the `time` of the previous upload.
     pub(crate) fn time_of_other_files_question(self, time: &ZonedDateTime) -> TypedDoubt<Arrival> {

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 use reports::class::Topic;
-use reports::score::Score;
 
 use super::{Completeness, TypedDoubt};
 use crate::doubt::{Doubt, Role};
@@ -39,24 +38,6 @@ pub(crate) fn latest_of_team<'a>(uploads: &[TiedUpload<'a>]) -> TypedDoubt<&'a s
     )
 }
 
-/// Creates the question for a student who had `score` before the class was regraded, but now has
-/// nothing that can be graded. `digest` is the hash of any other files that the student has
-/// uploaded.
-pub(crate) fn graded_before_take_over(
-    row: &str,
-    score: Score,
-    digest: &str,
-) -> TypedDoubt<Completeness> {
-    let Score { points, of } = score;
-    let text = format!(
-        "The student had {points} of {of} points in the earlier grading, but now has no \
-         submission. Should the student get 0 points? If not, download the uploads again, or set \
-         `points` in the `--exceptions` file."
-    );
-    let doubt = Doubt::new(Topic::Class, &[row, stored_keys::TAKEN_OVER, digest], &text);
-    TypedDoubt::about_missing_work(doubt, "give-zero", "yes, give 0 points")
-}
-
 /// The reason why a graded upload is missing from the download.
 #[derive(Clone, Copy)]
 pub(crate) enum MissingUpload {
@@ -74,15 +55,10 @@ pub(crate) fn upload_is_gone(
     row: &str,
     digest: &str,
     due: Option<Timestamp>,
-    earlier_score: Option<Score>,
 ) -> TypedDoubt<MissingUpload> {
     const ADVICE: &str = "Should the points from the earlier download be kept? If not, download \
                           the uploads again, or add `--accept-missing` to give 0 points.";
-    let score = match earlier_score {
-        Some(Score { points, of }) => format!(" The student had {points} of {of} points."),
-        None => String::new(),
-    };
-    let text = format!("The download no longer contains the student's submission.{score} {ADVICE}");
+    let text = format!("The download no longer contains the student's submission. {ADVICE}");
     let for_many =
         format!("The download no longer contains the submissions of {{}} students. {ADVICE}");
     let due = due.map_or_default(|due| due.to_string());

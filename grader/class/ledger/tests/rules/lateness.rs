@@ -38,6 +38,14 @@ fn late_penalty_grows_with_each_day_after_the_deadline() {
             "a 0.9",
         ),
         (
+            "an extension that is too early",
+            |class| {
+                class.students[0].exception.due = Some(zoned(-5));
+                class.upload_by("ann", "a", -1);
+            },
+            "a 0.9, asks accept",
+        ),
+        (
             "an earlier deadline in the student list",
             |class| {
                 class.students[0].listing.due = Some(zoned(-5));

@@ -8,7 +8,6 @@ use class_ledger::hand_in::Source;
 use class_ledger::history::Branch;
 use class_ledger::policy::Group;
 use reports::class::{HandedIn, Platform, Status};
-use reports::score::Score;
 
 use crate::class::{Class, at, hand_in, time, zoned};
 
@@ -54,10 +53,6 @@ const CLASS_CASES: &[Case] = &[
         class.students[1].accounts.push("ann".to_owned());
         let group = Group { name: "g".to_owned(), own_accounts: 1 };
         class.each_student(|student| student.group = Some(group.clone()));
-    }),
-    ("taken over without work", |class| {
-        class.students.truncate(1);
-        class.students[0].earlier_score = Some(Score { points: 1.0, of: 1.0 });
     }),
     ("upload is gone", |class| {
         class.upload("a", at(-1));

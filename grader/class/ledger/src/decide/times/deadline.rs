@@ -44,6 +44,7 @@ impl<'r> Scenario<'r, '_> {
         if let Some(late) = self.deadline.late {
             self.settle_class_deadline(late, latest);
             self.settle_own_deadline(late, latest);
+            self.doubt_early_exception(late, latest);
         }
     }
 
@@ -113,6 +114,17 @@ impl<'r> Scenario<'r, '_> {
         if !is_covered || typed.doubt.former_ids.iter().chain([&typed.doubt.id]).any(is_answered) {
             let is_course = self.choose(typed) == DueSource::Course;
             self.deadline.due = Some(if is_course { course } else { listed });
+        }
+    }
+
+    /// Handles an exception that is earlier than the deadline of the class. It may be a typing
+    /// mistake, or an extension from before the whole class got more time.
+    fn doubt_early_exception(&mut self, late: &Late, latest: Option<TimedUpload<'_>>) {
+        let early = self.row.exception.due.as_ref().filter(|due| **due < late.due);
+        if let Some((early, upload)) = early.zip(latest)
+            && self.choose(upload.has_early_exception(early, &late.due)) == DueSource::Course
+        {
+            self.deadline.due = None;
         }
     }
 }
