@@ -2,16 +2,17 @@
 //! to return the reports to the students.
 
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::{fs, io};
 
+use class_import_export::export::OLD_SUFFIX;
 use class_import_export::export::feedback::Feedback;
 use class_import_export::platforms::Importer;
 use reports::units::plural;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::ReportFolders;
-use crate::terminal::{self, Screen};
+use crate::terminal::Screen;
 
 /// Returns the name of the separate CSV file with the grader's comments. That file is needed if
 /// some students already have a comment on the platform that must not be overwritten.
@@ -23,45 +24,32 @@ fn zip_file_name(importer: &Importer) -> String {
     format!("{}-feedback.zip", importer.name)
 }
 
-/// Writes the files of `feedback`. An earlier invocation may have written a file that `feedback` no
-/// longer contains. This function appends `.old` to the name of such a file.
+/// Returns the names of all feedback files that an export can have.
+pub(super) fn file_names(importer: &Importer) -> [String; 2] {
+    [comments_file_name(importer), zip_file_name(importer)]
+}
+
 pub(super) fn write_files(
     importer: &Importer,
     feedback: &Feedback,
     folders: &ReportFolders,
 ) -> Result<()> {
-    let worksheet = feedback.worksheet.as_ref().map(String::as_bytes);
-    let comments = importer.comment_column.map(|_| (comments_file_name(importer), worksheet));
-    for (file, content) in
-        comments.into_iter().chain([(zip_file_name(importer), feedback.zip.as_deref())])
-    {
-        match content {
-            Some(content) => folders.write_bytes(&file, content)?,
-            None => {
-                if let Some(old) = rename_outdated(&folders.folder().join(file))? {
-                    terminal::warn(&format!(
-                        "an outdated feedback file was renamed to `{}`. Do not upload that file",
-                        old.display()
-                    ));
-                }
-            }
-        }
+    if let Some(worksheet) = &feedback.worksheet {
+        folders.write_summary(&comments_file_name(importer), worksheet)?;
     }
-    Ok(())
+    feedback.zip.as_ref().map_or(Ok(()), |zip| folders.write_bytes(&zip_file_name(importer), zip))
 }
 
-/// Appends `.old` to the name of `file`, so that nobody distributes it by mistake. Returns the new
-/// path, or `None` if the file does not exist.
-pub(super) fn rename_outdated(file: &Path) -> Result<Option<PathBuf>> {
+/// Appends `.old` to the name of `file` if it exists, so that nobody distributes it by mistake.
+pub(super) fn rename_outdated(file: &Path) -> Result<()> {
     let mut old = file.to_owned();
-    old.as_mut_os_string().push(".old");
+    old.as_mut_os_string().push(OLD_SUFFIX);
     match fs::rename(file, &old) {
-        Ok(()) => Ok(Some(old)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(Stop::new(
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Stop::new(
             WRITE_FAILED,
             format!("cannot rename the outdated file `{}`: {error}", file.display()),
         )),
+        _ => Ok(()),
     }
 }
 
@@ -92,12 +80,10 @@ pub(super) fn print_instructions(
         lines.push('\n');
     }
     if feedback.zip.is_some() {
-        let (readers, files) =
-            (plural(feedback.readers, "student"), plural(feedback.files, "file"));
         let _ = writeln!(
             lines,
-            "wrote feedback for {readers} to `{}`, which contains {files}. Upload it to the \
-             platform with \"{button}\"",
+            "wrote feedback for {} to `{}`. After the grades, upload it with \"{button}\"",
+            plural(feedback.readers, "student"),
             path(&zip_file_name(importer))
         );
     }

@@ -293,12 +293,6 @@ const GRADING_CASES: &[Case] = &[
     ("earlier lab has other students", |course| course.ids_after_lab("", "cyd")),
     ("one foreign grade", |course| course.export(1, ["1", ""])),
     ("many foreign grades", |course| course.export(1, ["1", "1"])),
-    ("another assignment", |course| {
-        course.export(1, ["", ""]);
-        // Without the ledger, only the export can notice that the uploads have changed.
-        fs::remove_file(course.path("class-grades/ledger.json")).expect("removed");
-        course.export(3, ["", ""])
-    }),
 ];
 
 const JOURNAL_CASES: &[Case] = &[

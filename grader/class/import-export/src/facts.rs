@@ -1,5 +1,6 @@
 //! Reads and writes `facts.json`. A student can upload several versions of their work. The file
-//! records which version each submission time, manual score and exported grade belongs to.
+//! records which version each submission time and manual score belongs to. It also records the
+//! exported grades.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Result, stored};
 
-/// Name of the file that records the uploads, manual scores and exported grades of a class. The
+/// Name of the file that records the manual scores and exported grades of a class. The
 /// file is in the output folder of the class.
 pub const FILE: &str = "facts.json";
 /// Schema identifier of the file `facts.json`.
@@ -36,9 +37,6 @@ pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FactsFile {
-    /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
-    /// without a submission are omitted.
-    pub uploads: BTreeMap<String, String>,
     /// The instructor can enter a score or a submission time in a table. This map records which
     /// version of the student's work each such entry was meant for.
     ///
@@ -79,8 +77,6 @@ pub(crate) struct ExportHistory {
     /// this grade has changed. If the grade changes, the instructor's answer about overwriting it
     /// no longer applies. The count detects this even if the grade is later changed back.
     pub(crate) cells: BTreeMap<String, (String, u64)>,
-    /// The digest of each row's submission at the time of the export, keyed by row ID.
-    pub(crate) uploads: BTreeMap<String, String>,
 }
 
 /// A student who was removed from the student list.
@@ -94,13 +90,6 @@ pub(crate) struct Leaver {
 }
 
 impl Facts {
-    /// Forgets which uploads the past exports were for. The next export then does not ask whether
-    /// the uploads belong to another assignment.
-    pub fn forget_exported_uploads(&mut self) {
-        let histories = self.contents.exports.values_mut().flat_map(BTreeMap::values_mut);
-        histories.for_each(|history| history.uploads.clear());
-    }
-
     /// Reads `facts.json` from the output folder `out`, and adds the data from the folders in
     /// `merged`. Those folders contain the results for parts of the class that were graded
     /// separately.
@@ -133,14 +122,11 @@ impl Facts {
     }
 
     /// Replaces `old_digest` with `new_digest` for the summary row `id`. This affects the records
-    /// of manual scores, submission times and exported grades.
+    /// of manual scores and submission times.
     pub fn renew_digest(&mut self, id: &str, old_digest: &str, new_digest: &str) {
         let stated_digests =
             self.contents.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
-        let exports = self.contents.exports.values_mut().flat_map(BTreeMap::values_mut);
-        let exported_digests = exports.filter_map(|export| export.uploads.get_mut(id));
-        for digest in stated_digests.chain(exported_digests).filter(|digest| *digest == old_digest)
-        {
+        for digest in stated_digests.filter(|digest| *digest == old_digest) {
             new_digest.clone_into(digest);
         }
     }

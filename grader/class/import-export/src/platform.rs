@@ -134,8 +134,15 @@ pub struct Importer {
     pub comment_column: Option<&'static str>,
     /// Whether the platform accepts more points than the maximum of the assignment.
     pub(crate) accepts_bonus: bool,
-    /// Whether the platform may ignore a grade of 0 during an import.
-    pub(crate) may_skip_zero: bool,
+    /// The text that makes the platform change a grade to 0.
+    pub(crate) zero: &'static str,
+    /// Whether an import skips the grades that have changed since the student list was downloaded.
+    pub(crate) skips_changed_grades: bool,
+    /// The name of the setting with which the platform deducts its own late penalty.
+    pub late_penalty_setting: &'static str,
+    /// Whether each student in an assignment for individuals can get a feedback file, even without
+    /// an upload.
+    pub(crate) takes_feedback_by_student: bool,
     /// Whether the platform shows a feedback file under the name of the file that the student
     /// uploaded.
     pub(crate) renames_feedback: bool,

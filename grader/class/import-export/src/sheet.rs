@@ -1,6 +1,8 @@
 //! Builds the grade table that a platform imports. The table is derived from the platform's student
 //! list.
 
+use std::collections::BTreeSet;
+
 use reports::class::{Line, List};
 use reports::csv::safe;
 use reports::units::rounded;
@@ -16,6 +18,8 @@ pub(crate) struct Sheet {
     pub(crate) grade_column: usize,
     /// The maximum points of the assignment on the platform.
     pub(crate) max_points: f64,
+    /// The IDs of the lines whose grade the platform does not allow to change.
+    pub(crate) locked: BTreeSet<String>,
 }
 
 impl Sheet {

@@ -50,8 +50,10 @@ pub(super) fn read_moodle_export(dir: &TestDir, max_grade: f64) -> BTreeMap<u64,
     let [id, grade, _] = ["Identifier", "Grade", "Last modified (grade)"]
         .map(|heading| lines[0].iter().position(|cell| cell == heading).expect(heading));
     let parse_row = |line: &Vec<String>| {
-        let points = line[grade].parse().expect("a number");
+        let points: f64 = line[grade].parse().expect("a number");
         assert!((0.0..=max_grade).contains(&points));
+        // Moodle stores five decimals.
+        let points = (points * 1e5).round() / 1e5;
         (line[id]["Participant ".len()..].parse().expect("a number"), points)
     };
     lines[1..].iter().map(parse_row).collect()
@@ -104,19 +106,22 @@ the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the 
 "#]]
     );
     assert_data_eq!(
-        run_for_output(&dir, "report class-grades --export canvas", 2),
+        run_for_output(&dir, "class class.zip --list gradebook.csv --export canvas", 2),
         str![[r#"
 error: --export canvas needs to know which assignment gets the grades. The gradebook contains `Lab 1 (71)`, `Lab 2 (72)`. Pass the assignment's title or ID with --assignment
 
 "#]]
     );
+    let output = run_for_output(&dir, "class class.zip --export canvas --assignment 72", 124);
     assert_data_eq!(
-        run_for_output(&dir, "report class-grades --export canvas --assignment 72", 124),
+        &output[output.find("wrote 1 grade").expect(&output)..],
         str![[r#"
-warning: these students are left out of canvas.csv: 502 (under review), 503 (has no submission, but may own an upload that is not matched to a student yet), 504 (marked as `EX` on the platform), 505 (has no submission, but may own an upload that is not matched to a student yet), 599 (not on the platform's student list)
 wrote 1 grade to the column `Lab 2 (72)` of `class-grades/canvas.csv`, scaled from a maximum of 4 points to the platform's maximum of 20. Import this file into Canvas
-wrote feedback for 1 student to `class-grades/canvas-feedback.zip`, which contains 1 file. Upload it to the platform with "Re-Upload Submissions"
-no feedback file was written for 502, 503, 504, 505: the grade is left out of the export
+no grade was exported for 1 student: the grade is under review
+no grade was exported for 503, 505: an upload without an owner may belong to the student
+no grade was exported for 504: the student is excused on the platform
+no grade was exported for 599: the student is not on the platform's list
+wrote feedback for 1 student to `class-grades/canvas-feedback.zip`. After the grades, upload it with "Re-Upload Submissions"
 
 "#]]
     );
@@ -137,7 +142,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 
 "#]]
     );
-    let refused = run_for_output(&dir, "report class-grades --export canvas --assignment Lab", 2);
+    let refused = run_for_output(&dir, "class class.zip --export canvas --assignment Lab", 2);
     assert!(refused.contains("The assignments are `Lab 1 (71)`, `Lab 2 (72)`"), "{refused}");
 }
 
@@ -168,7 +173,6 @@ fn grader_reads_a_moodle_download_and_exports_grades_for_moodle() {
     assert_data_eq!(
         run_for_overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
-warning: some versions of Moodle do not import a grade of 0. After the import, check the grades of these students: 14 (Dee Fox)
 class: a download from Moodle, with 2 uploads
 sheet.csv: 4 students, matched to uploads by `Identifier`, then by group; times are read from `Last modified (submission)`; columns that are only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
 the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
@@ -193,11 +197,12 @@ the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the 
     // rejects grades above its maximum.
     dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");
     let asked = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 124);
-    let capped = super::review::paste_answer(&dir, &asked, "scale-grades", 0);
-    assert!(
-        capped.contains("the grade of 11 is capped at 100 points, because Moodle does not accept"),
-        "{capped}"
-    );
+    let asked = super::review::paste_answer(&dir, &asked, "scale-grades", 124);
+    let capped = super::review::paste_answer(&dir, &asked, "cap-grades", 0);
+    for remark in ["Moodle skips the corrected grades of 11 (Ann Lee)", "Keep \"Grade penalties\""]
+    {
+        assert!(capped.contains(remark), "{capped}");
+    }
     assert_eq!(read_moodle_export(&dir, 100.0).get(&11), Some(&100.0));
 }
 
@@ -243,8 +248,6 @@ fn export_asks_before_overwriting_a_manually_entered_grade() {
         "the grade 3.50, which did not come from the last export. Should the new grade 3";
     assert!(asked.replace("\n  ", " ").contains(question), "{asked}");
     assert_eq!(exported(), "501=4 502=4");
-    run_for_output(&dir, "report class-grades --export canvas", 124);
-    assert_eq!(exported(), "501=4 502=4");
     run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
     assert_eq!(exported(), "501=4 502=4 503=3");
     // The answer applies only once. If the same grade is entered by hand again, for example after
@@ -255,8 +258,8 @@ fn export_asks_before_overwriting_a_manually_entered_grade() {
     }
 
     dir.write("ex.csv", "id,points\nbob,40\n");
-    let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv"), 0);
-    assert!(output.contains("left out of canvas.csv: bob (40 of 4 points"), "{output}");
+    let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv"), 124);
+    assert!(output.contains("no grade was exported for bob: the grade is far above"), "{output}");
 }
 
 #[test]

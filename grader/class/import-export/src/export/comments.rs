@@ -49,8 +49,8 @@ pub(crate) fn generate(
     let column = column_index(class.list.as_ref()?, title)?;
     let (mut lines, mut unchanged_students) = (Vec::new(), Vec::new());
     for Recipient { list_line, cells, row, .. } in recipients {
-        let (grade, maximum) =
-            (&cells[export.sheet.grade_column], format_points(export.sheet.max_points));
+        let grade = format_points(cells[export.sheet.grade_column].parse().unwrap_or_default());
+        let maximum = format_points(export.sheet.max_points);
         let details = report_summary(row, out).map(|heading| format!(" Report: {heading}."));
         let comment =
             with_signature(&format!("Grade: {grade} of {maximum}.{}", details.unwrap_or_default()));

@@ -5,6 +5,9 @@
 //! all receive the file. A group receives the [group report](is_shared), but only if all its
 //! members are in the export.
 //!
+//! If the platform accepts feedback without an upload, each student in an assignment for
+//! individuals gets an own report. This includes teams that the platform does not know.
+//!
 //! A student also gets the group report if the members of the group are graded individually, or if
 //! the student's upload may belong to a group.
 //!
@@ -37,7 +40,6 @@ const MAX_PAGE_BYTES: u64 = 256 << 20;
 /// The reasons why a student gets no feedback file.
 const PARTNER_UPLOADED: &str = "a partner uploaded the work under the partner's own name, so the \
                                 platform sends feedback only to that partner";
-const NOT_EXPORTED: &str = "the grade is left out of the export";
 
 /// The feedback files that accompany an export of grades.
 #[derive(Debug, Default)]
@@ -48,7 +50,7 @@ pub struct Feedback {
     pub readers: u64,
     /// The number of files in the zip file.
     pub files: u64,
-    /// The students on the platform's list who receive no report, grouped by reason.
+    /// The students who have an exported grade but receive no report, grouped by reason.
     pub left_out: BTreeMap<&'static str, Vec<String>>,
     /// A second CSV file to import, with the grades and the generated comments. It omits the
     /// students in `kept_comments`, so that importing it does not overwrite their comments. `None`
@@ -134,11 +136,6 @@ pub(crate) fn pack(
             }
         }
     }
-    let exported: BTreeSet<&str> =
-        recipients.iter().map(|recipient| &*recipient.list_line.id).collect();
-    for line in export.sheet.list.lines.iter().filter(|line| !exported.contains(&*line.id)) {
-        feedback.left_out.entry(NOT_EXPORTED).or_default().push(line.id.clone());
-    }
     feedback.files = entries.len() as u64;
     feedback.zip = (!entries.is_empty()).then(|| archives::zip(&entries));
     feedback
@@ -197,25 +194,47 @@ struct Delivery<'a> {
 impl<'a> FeedbackRouter<'a> {
     fn new(export: &ExportedLines<'a>, class: &'a Class, recipients: &[Recipient<'a>]) -> Self {
         let importer = export.importer;
-        let list = &export.sheet.list;
         let mut router = Self {
             importer,
             has_groups: false,
             listed_ids: export.platform_ids.iter().collect(),
             rows_by_upload: BTreeMap::new(),
         };
-        let has_other_upload_id = |recipient: &Recipient<'_>| {
-            router.upload_id(recipient.row).is_some_and(|upload| upload != *recipient.platform_id)
-        };
-        // The platform's student list has the column `Group` only in a group assignment.
-        router.has_groups =
-            column_index(list, "Group").is_some() || recipients.iter().any(has_other_upload_id);
         for row in &class.submissions {
             if let Some(upload) = router.upload_id(row) {
                 router.rows_by_upload.entry(upload).or_default().push(row);
             }
         }
+        router.has_groups = router.is_group_assignment(export, recipients);
         router
+    }
+
+    /// Returns whether the platform may treat the assignment as a group assignment. A column for
+    /// teams is no proof, because the instructor or `--groups` may have added that column.
+    fn is_group_assignment(
+        &self,
+        export: &ExportedLines<'_>,
+        recipients: &[Recipient<'_>],
+    ) -> bool {
+        let Sheet { list, grade_column, .. } = export.sheet;
+        if self.rows_by_upload.is_empty() {
+            // Moodle puts its own column before the grade (`gradingtable.php` at commit e1db652a).
+            return column_index(list, "Group").is_some_and(|column| column < *grade_column);
+        }
+        // In an assignment for individuals, each upload has the ID of one of its authors.
+        let lines: BTreeMap<_, _> = export.platform_ids.iter().zip(&list.lines).collect();
+        let has_author_id = |upload: PlatformId| {
+            lines.get(&upload).is_some_and(|line| {
+                self.rows_by_upload[&upload].iter().any(|row| names::is_in(&row.id, &line.id))
+            })
+        };
+        !recipients.iter().filter_map(|recipient| self.upload_id(recipient.row)).all(has_author_id)
+    }
+
+    /// Returns the ID of the upload to which the feedback for `row` must be attached. Returns
+    /// `None` if there is no such upload, or if the platform can address the student directly.
+    fn addressed_upload(&self, row: &Row) -> Option<PlatformId> {
+        self.upload_id(row).filter(|_| self.has_groups || !self.importer.takes_feedback_by_student)
     }
 
     /// Returns the IDs and names that the course platform gave to the upload in `row`. Returns
@@ -248,7 +267,7 @@ impl<'a> FeedbackRouter<'a> {
     ) -> BTreeMap<Audience, Vec<&'r Recipient<'a>>> {
         let mut audiences = BTreeMap::<_, Vec<_>>::new();
         for recipient in recipients {
-            let upload = self.upload_id(recipient.row).map(Audience::Upload);
+            let upload = self.addressed_upload(recipient.row).map(Audience::Upload);
             audiences
                 .entry(upload.unwrap_or_else(|| Audience::Student(recipient.platform_id.clone())))
                 .or_default()
@@ -262,7 +281,7 @@ impl<'a> FeedbackRouter<'a> {
     fn delivery_for(&self, members: &[&Recipient<'a>]) -> Result<Delivery<'a>, &'static str> {
         let with_group_page = members.iter().find(|member| is_shared(member.row));
         let row = with_group_page.unwrap_or(&members[0]).row;
-        let upload_id = self.upload_id(row);
+        let upload_id = self.addressed_upload(row);
         let upload = self.origin(row).zip(upload_id.as_ref());
         let recipients = FeedbackRecipients {
             student_ids: members.iter().map(|member| member.platform_id).collect(),

@@ -8,14 +8,15 @@ mod archives;
 mod comments;
 pub mod feedback;
 mod grades;
+mod omission;
 mod record;
+mod restrictions;
 mod scaling;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use reports::class::{Class, Line, Question};
-use reports::units::plural;
 
 use crate::answers::Answers;
 use crate::facts::{ExportHistory, Facts};
@@ -24,9 +25,22 @@ use crate::sheet::{Sheet, to_csv};
 use crate::{Error, Result};
 use feedback::{ExportedLines, Feedback};
 use grades::WantedGrades;
+pub use omission::Omission;
 use record::CheckedChanges;
 
-/// The grade file for a platform, together with the warnings and questions about the export.
+/// The suffix that marks an exported file as outdated.
+pub const OLD_SUFFIX: &str = ".old";
+
+/// The facts that an export needs, and that the summary of a class does not contain.
+#[derive(Debug, Default)]
+pub struct Circumstances {
+    /// Whether the course has set the points of its suites.
+    pub has_suite_points: bool,
+    /// The IDs of the students who could still get points for work that came after the download.
+    pub may_still_submit: BTreeSet<String>,
+}
+
+/// The grade file for a platform, together with the remarks and questions about the export.
 #[derive(Debug)]
 pub struct Export {
     /// The content of the grade file, as CSV.
@@ -38,9 +52,15 @@ pub struct Export {
     /// The maximum points in the grader and the maximum points on the platform, if they differ. The
     /// exported grades are then scaled.
     pub scaled: Option<(f64, f64)>,
-    /// Warnings for the instructor, for example about students who were omitted from the file, or
-    /// whose grades were capped or lowered.
-    pub warnings: Vec<String>,
+    /// The IDs of the students who are not in the file, grouped by reason.
+    pub left_out: BTreeMap<Omission, Vec<String>>,
+    /// The students whose grade an import will lower, each with both grades.
+    pub lowered: Vec<String>,
+    /// The students whose grade the platform will skip if an earlier export has been imported since
+    /// the student list was downloaded.
+    pub corrected: Vec<String>,
+    /// Whether a student in the file submitted late.
+    pub has_late_work: bool,
     /// The open review questions for the instructor, keyed by the ID of a row of the grade summary.
     /// The grade of each such row is omitted from the file until the question is answered.
     pub questions: BTreeMap<String, Question>,
@@ -92,6 +112,11 @@ impl Importer {
         format!("{}.csv", self.name)
     }
 
+    /// Returns the name that the grade file has while it is outdated.
+    pub fn old_file(&self) -> String {
+        self.file() + OLD_SUFFIX
+    }
+
     /// Returns the platform's ID for each line of `sheet`. Fails if an ID is invalid, or differs
     /// from the student's ID in the download.
     fn checked_ids(&self, class: &Class, sheet: &Sheet) -> Result<Vec<PlatformId>> {
@@ -120,45 +145,10 @@ impl Importer {
         sheet.list.lines.iter().map(checked_id).collect()
     }
 
-    /// Returns the warnings about the students who are `left_out` of the export, whose grade is
-    /// `lowered`, or who get new `zeros`.
-    fn warnings_about_students(
-        &self,
-        left_out: &[String],
-        lowered: &[String],
-        zeros: &[String],
-    ) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if !left_out.is_empty() {
-            warnings.push(format!(
-                "these students are left out of {}: {}",
-                self.file(),
-                left_out.join(", ")
-            ));
-        }
-        if !lowered.is_empty() {
-            let grades = plural(lowered.len() as u64, "grade");
-            warnings.push(format!(
-                "importing {} will lower {grades}: {}",
-                self.file(),
-                lowered.join(", ")
-            ));
-        }
-        if self.may_skip_zero && !zeros.is_empty() {
-            warnings.push(format!(
-                "some versions of {} do not import a grade of 0. After the import, check the \
-                 grades of these students: {}",
-                self.platform,
-                zeros.join(", ")
-            ));
-        }
-        warnings
-    }
-
     /// Exports the grades of `class`, assuming that there was no earlier export. Fails if the
     /// assignment, its maximum points or the students' IDs on the platform are uncertain.
     pub fn export(&'static self, class: &Class) -> Result<Export> {
-        self.export_after(class, &Facts::default(), &Answers::default())
+        self.export_after(class, &Circumstances::default(), &Facts::default(), &Answers::default())
     }
 
     /// Exports the grades like [`export`](Self::export), but takes into account the earlier exports
@@ -166,48 +156,42 @@ impl Importer {
     pub fn export_after(
         &'static self,
         class: &Class,
+        circumstances: &Circumstances,
         facts: &Facts,
         answers: &Answers,
     ) -> Result<Export> {
         let sheet = (self.build_sheet)(class)?;
         let platform_ids = self.checked_ids(class, &sheet)?;
         let class_max = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
-        let WantedGrades { changes, mut left_out, unlisted_rows, mut warnings } =
-            WantedGrades::new(self, class, &sheet);
-        let waiting_rows = grades::waiting_rows(class, facts, &changes);
+        let WantedGrades { changes, mut left_out } =
+            WantedGrades::new(self, class, &sheet, circumstances);
         let scaled =
             ((sheet.max_points - class_max).abs() > 0.005).then_some((class_max, sheet.max_points));
         let guessed_scale = scaled.filter(|_| class.maximum.is_none());
         let scale_question = guessed_scale
-            .and_then(|scale| scaling::check(class, scale, &sheet, answers, &mut warnings));
-        let CheckedChanges { lines, omitted, lowered, new_zeros, questions, history } =
-            CheckedChanges::check(
-                self,
-                &sheet,
-                changes,
-                &waiting_rows,
-                scale_question,
-                facts,
-                answers,
-            );
-        let Sheet { ref list, grade_column, .. } = sheet;
-        left_out.extend(omitted);
-        let describe_unlisted = |id| format!("{id} (not on the platform's student list)");
-        left_out.extend(unlisted_rows.into_iter().map(describe_unlisted));
-        warnings.extend(self.warnings_about_students(&left_out, &lowered, &new_zeros));
+            .and_then(|_| scaling::check(class, class_max, &sheet, circumstances, answers));
+        let checked =
+            CheckedChanges::check(self, &sheet, &changes, scale_question.as_ref(), facts, answers);
+        for (reason, ids) in checked.omitted {
+            left_out.entry(reason).or_default().extend(ids);
+        }
+        let list = &sheet.list;
         let points_line = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {
-            text: to_csv(&list.headings, points_line.into_iter().chain(&lines)),
-            grades: lines.len() as u64,
-            column: list.headings[grade_column].clone(),
+            text: to_csv(&list.headings, points_line.into_iter().chain(&checked.lines)),
+            grades: checked.lines.len() as u64,
+            column: sheet.grade_heading().to_owned(),
             scaled,
-            warnings,
-            questions,
+            left_out,
+            lowered: checked.lowered,
+            corrected: checked.corrected,
+            has_late_work: checked.has_late_work,
+            questions: checked.questions,
             importer: self,
-            history,
+            history: checked.history,
             sheet,
             platform_ids,
-            lines,
+            lines: checked.lines,
         })
     }
 }

@@ -7,14 +7,14 @@
 //! student submitted nothing and has a grade that counts as entered by hand, the export omits the
 //! student without asking.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use reports::class::{Line, Question, Row, Topic};
 
-use crate::answers::{ACCEPT, Answers, confirmation, id_of, named_answer};
+use super::{Omission, restrictions};
+use crate::answers::{ACCEPT, Answers, confirmation, named_answer};
 use crate::facts::{ExportHistory, Facts, GradesById};
 use crate::files::{self, Links, MAX_LIST_BYTES};
-use crate::names::Ids;
 use crate::platform::Importer;
 use crate::sheet::Sheet;
 use crate::table::column::is_blank;
@@ -29,20 +29,26 @@ pub(crate) struct GradeChange<'a> {
     pub(crate) grade: String,
     /// Whether the student submitted nothing.
     pub(crate) is_absent: bool,
+    /// Whether `grade` was reduced to the platform's maximum.
+    pub(crate) is_capped: bool,
 }
 
 /// The result of checking new grades against the grades on the course platform. Contains the lines
-/// that may be exported, and the warnings and questions for the instructor.
+/// that may be exported, and the questions for the instructor.
+#[derive(Default)]
 pub(crate) struct CheckedChanges {
     /// The cells of each exported line, including the new grade.
     pub(crate) lines: Vec<Vec<String>>,
-    /// The students who are omitted from the export, each with the reason.
-    pub(crate) omitted: Vec<String>,
+    /// The IDs of the students who are omitted from the export, grouped by reason.
+    pub(crate) omitted: BTreeMap<Omission, Vec<String>>,
     /// The students whose new grade is lower than their last exported grade or their grade on the
     /// platform. Each entry includes both grades.
     pub(crate) lowered: Vec<String>,
-    /// The students who get 0 points and do not yet have a 0 on the platform.
-    pub(crate) new_zeros: Vec<String>,
+    /// The students whose grade the platform will skip if an earlier export has been imported since
+    /// the student list was downloaded.
+    pub(crate) corrected: Vec<String>,
+    /// Whether an exported student submitted late.
+    pub(crate) has_late_work: bool,
     /// The unanswered questions for the instructor about existing grades, keyed by the ID of the
     /// summary row.
     pub(crate) questions: BTreeMap<String, Question>,
@@ -51,76 +57,80 @@ pub(crate) struct CheckedChanges {
 
 impl CheckedChanges {
     /// Compares the `wanted` changes with the grades on the platform, and decides which changes are
-    /// exported. `waiting_rows` have no final grade. Nothing is exported if there is a
-    /// `scale_question`.
+    /// exported. Nothing is exported if there is a `scale_question`.
     pub(crate) fn check(
         importer: &Importer,
         sheet: &Sheet,
-        wanted: Vec<GradeChange<'_>>,
-        waiting_rows: &BTreeSet<&String>,
-        scale_question: Option<Question>,
+        wanted: &[GradeChange<'_>],
+        scale_question: Option<&Question>,
         facts: &Facts,
         answers: &Answers,
     ) -> Self {
-        let mut history = ExportHistory::load(importer, sheet, facts);
-        let column_question = history.ask_about_assignment(sheet, waiting_rows, facts, answers);
-        if column_question.is_none() {
-            history.record_uploads(waiting_rows, &facts.contents.uploads);
-        }
-        let column_problem = match column_question {
-            Some(_) => "the uploads may belong to another assignment",
-            None => "the scale of the points is uncertain",
-        };
-        let column_question = column_question.or(scale_question);
+        let history = ExportHistory::load(importer, sheet, facts);
         let foreign = wanted.iter().filter(|change| history.replaces_foreign_grade(sheet, change));
-        let foreign = foreign.filter(|change| !change.is_absent && column_question.is_none());
+        let foreign = foreign.filter(|change| !change.is_absent && scale_question.is_none());
         let mut decisions =
-            history.resolve_conflicts(sheet, &foreign.collect::<Vec<_>>(), &wanted, answers);
-        let (mut lines, mut omitted, mut lowered, mut questions) =
-            (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
-        let mut new_zeros = Vec::new();
-        for change in &wanted {
+            history.resolve_conflicts(sheet, &foreign.collect::<Vec<_>>(), wanted, answers);
+        let mut checked = Self { history, ..Self::default() };
+        let mut locked = Vec::new();
+        for change in wanted {
             let Line { id, cells } = change.line;
-            let (existing, is_foreign) =
-                (&cells[sheet.grade_column], history.replaces_foreign_grade(sheet, change));
-            match column_question.clone().map(Err).or_else(|| decisions.remove(&**id)) {
-                Some(Err(question)) => {
-                    let reason = if column_question.is_some() {
-                        column_problem.to_owned()
-                    } else {
-                        format!("the platform already has the grade {existing}")
-                    };
-                    omitted.push(format!(
-                        "{id} ({reason}; answer the question that `grader class` prints)"
-                    ));
-                    questions
-                        .extend(change.rows.iter().map(|row| (row.id.clone(), question.clone())));
-                }
+            let is_foreign = checked.history.replaces_foreign_grade(sheet, change);
+            let is_new = !is_same_grade(&cells[sheet.grade_column], &change.grade);
+            match scale_question.cloned().map(Err).or_else(|| decisions.remove(&**id)) {
+                Some(Err(question)) => checked.omit(change, Some(question)),
                 choice
                     if is_foreign && !matches!(&choice, Some(Ok(answer)) if answer == ACCEPT) =>
                 {
-                    omitted.push(format!(
-                        "{id} (keeps the grade {existing} that is already on the platform)"
-                    ));
+                    checked.omit(change, None);
                 }
-                _ => {
-                    let last = history.record_grade(&cells[sheet.id_column], &change.grade);
-                    let previous = is_foreign.then_some(existing).into_iter().chain(&last);
-                    lowered.extend(
-                        previous
-                            .filter_map(|previous_grade| change.describe_decrease(previous_grade))
-                            .take(1),
-                    );
-                    if change.grade == "0" && !is_same_grade(existing, "0") {
-                        new_zeros.push(change.student_label());
-                    }
-                    let mut cells = cells.clone();
-                    cells[sheet.grade_column].clone_from(&change.grade);
-                    lines.push(cells);
+                _ if is_new && sheet.locked.contains(id) => locked.push(change),
+                _ if change.is_capped
+                    && let Some(question) = restrictions::ask_about_cap(sheet, answers) =>
+                {
+                    checked.omit(change, Some(question));
                 }
+                _ => checked.add_line(importer, sheet, change),
             }
         }
-        Self { lines, omitted, lowered, new_zeros, questions, history }
+        let lock_questions = restrictions::ask_about_locks(sheet, &locked, answers);
+        for (change, question) in locked.into_iter().zip(lock_questions) {
+            checked.omit(change, question);
+        }
+        checked
+    }
+
+    /// Leaves `change` out of the export. Without a `question`, the grade on the platform stays.
+    fn omit(&mut self, change: &GradeChange<'_>, question: Option<Question>) {
+        let mut reason = Omission::KeepsPlatformGrade;
+        if let Some(question) = question {
+            self.questions.extend(change.rows.iter().map(|row| (row.id.clone(), question.clone())));
+            reason = Omission::UnderReview;
+        }
+        self.omitted.entry(reason).or_default().push(change.line.id.clone());
+    }
+
+    /// Adds `change` to the export and to the history.
+    fn add_line(&mut self, importer: &Importer, sheet: &Sheet, change: &GradeChange<'_>) {
+        let mut cells = change.line.cells.clone();
+        let id = &cells[sheet.id_column];
+        let existing = &cells[sheet.grade_column];
+        let is_foreign = self.history.replaces_foreign_grade(sheet, change);
+        let last = self.history.record_grade(id, &change.grade);
+        let mut previous = is_foreign.then_some(existing).into_iter().chain(&last);
+        self.lowered.extend(previous.find_map(|grade| change.describe_decrease(grade)));
+        let is_new = !is_same_grade(existing, &change.grade);
+        let is_unseen = |grade: &String| *grade != change.grade && !is_same_grade(grade, existing);
+        if importer.skips_changed_grades
+            && is_new
+            && self.history.exported_grades(id).any(is_unseen)
+        {
+            self.corrected.push(change.student_label());
+        }
+        self.has_late_work |= change.rows.iter().any(|row| row.days_late > Some(0));
+        let grade = if is_new && change.grade == "0" { importer.zero } else { &change.grade };
+        grade.clone_into(&mut cells[sheet.grade_column]);
+        self.lines.push(cells);
     }
 }
 
@@ -193,72 +203,6 @@ impl ExportHistory {
             (&change.line.cells[sheet.id_column], &change.line.cells[sheet.grade_column]);
         let mut known_grades = self.exported_grades(id).chain([&change.grade]);
         !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
-    }
-
-    /// Records the `current` uploads. The `waiting_rows` keep their old uploads, because their
-    /// current uploads may come from a wrong download.
-    fn record_uploads(
-        &mut self,
-        waiting_rows: &BTreeSet<&String>,
-        current: &BTreeMap<String, String>,
-    ) {
-        self.uploads.retain(|id, _| waiting_rows.contains(id));
-        for (id, digest) in current.iter().filter(|(id, _)| !waiting_rows.contains(id)) {
-            self.uploads.insert(id.clone(), digest.clone());
-        }
-    }
-
-    /// Returns a question that asks the instructor whether the uploads belong to a different
-    /// assignment. The question is asked if most uploads have changed since the last export, unless
-    /// the instructor has already confirmed these changes. It is postponed while only
-    /// `waiting_rows` have changed, because their questions may be about the same problem.
-    fn ask_about_assignment(
-        &self,
-        sheet: &Sheet,
-        waiting_rows: &BTreeSet<&String>,
-        facts: &Facts,
-        answers: &Answers,
-    ) -> Option<Question> {
-        let (current, column) = (&facts.contents.uploads, sheet.grade_heading());
-        let leavers: Ids<'_> = facts.contents.left.keys().map(String::as_str).collect();
-        let old_uploads: Vec<_> =
-            self.uploads.iter().filter(|(id, _)| !leavers.cover(id)).collect();
-        // Compare the digests regardless of row ID, because a row's ID may have changed since the
-        // export.
-        let current_digests: BTreeSet<&String> = current.values().collect();
-        let changed: Vec<_> =
-            old_uploads.iter().filter(|(_, old)| !current_digests.contains(old)).collect();
-        let is_most = |count: usize| count > 1 && count * 2 > old_uploads.len();
-        if !is_most(changed.len()) || changed.iter().all(|(id, _)| waiting_rows.contains(id)) {
-            return None;
-        }
-        let text = format!(
-            "{} of {} uploads have changed since the last export, so this may be a different \
-             assignment. Should the grades still be exported to the column `{column}`? If not, use \
-             the new assignment's --list (and --assignment for Canvas) and a new --out folder.",
-            changed.len(),
-            old_uploads.len()
-        );
-        let ask = |facts: &[&str]| {
-            confirmation(
-                Topic::Gradebook,
-                facts,
-                &text,
-                "same-column",
-                "export the grades to this column",
-            )
-        };
-        let contents = current.iter().flat_map(|(id, content)| [id.as_str(), content]);
-        let all_facts: Vec<&str> = [column].into_iter().chain(contents).collect();
-        // There is one question for each changed row, and its ID includes the digest of the row's
-        // new upload. If the row no longer exists, any of the current uploads may have replaced it.
-        // In that case, use a hash of all uploads instead.
-        let all_uploads_hash = id_of(&all_facts);
-        let part = |(id, old): &&(&String, &String)| {
-            ask(&[column, id, old, current.get(*id).unwrap_or(&all_uploads_hash)])
-        };
-        let shared = answers.combine(&changed.iter().map(part).collect::<Vec<_>>(), &all_facts);
-        is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
     }
 
     /// Asks whether to overwrite grades that did not come from the grader. `wanted` contains all
@@ -336,7 +280,7 @@ fn is_same_grade(first: &str, second: &str) -> bool {
 /// file is for a different grade column than `sheet`. This is needed because version 1.0 of the
 /// grader stored no other record of its exports.
 fn grades_in_exported_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> GradesById {
-    let file = facts.out_folder.is_dir().then(|| facts.out_folder.join(importer.file()));
+    let file = facts.out_folder.is_dir().then(|| facts.out_folder.join(importer.old_file()));
     let bytes = file.and_then(|file| files::bytes(&file, MAX_LIST_BYTES, Links::Followed).ok());
     let text = files::decoded(&bytes.unwrap_or_default()).0;
     let mut reader = csv::Reader::from_reader(text.as_bytes());

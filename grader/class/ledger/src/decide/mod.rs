@@ -64,8 +64,6 @@ pub struct Decision {
     /// The questions that are asked once for several students. The key is the ID of the combined
     /// question. The value contains the IDs of the students' individual `Doubt`s.
     pub shared: BTreeMap<String, BTreeSet<String>>,
-    /// The ID of the doubt whether the downloads belong to different assignments, if it arises.
-    pub assignment_doubt: Option<String>,
     facts: ClassFacts,
 }
 
@@ -80,7 +78,7 @@ pub fn decide(ledger: &Ledger, policy: &Policy) -> Decision {
     let shared = class::share_questions(&mut grades);
     let assignment_doubt = downloads::doubt_about_assignment(ledger, policy);
     wrong_inputs::check(ledger, policy, assignment_doubt.as_ref(), &mut grades);
-    Decision { grades, shared, assignment_doubt: assignment_doubt.map(|doubt| doubt.id), facts }
+    Decision { grades, shared, facts }
 }
 
 impl Decision {

@@ -24,7 +24,7 @@ fn read_feedback_zip(dir: &TestDir, platform: &str) -> Vec<u8> {
 /// grades.
 fn output_after_export(dir: &TestDir, args: &str, code: i32) -> String {
     let output = run_for_output(dir, args, code);
-    let (_, rest) = output.split_once(". Import this file into ").expect(&output);
+    let (_, rest) = output.split_once(" to the column ").expect(&output);
     rest.split_once('\n').expect("a line").1.to_owned()
 }
 
@@ -77,7 +77,7 @@ fn canvas_export_gives_students_only_their_own_feedback() {
     assert_data_eq!(
         output_after_export(&dir, &format!("{command} --answer {question}=507"), 0),
         str![[r#"
-wrote feedback for 7 students to `class-grades/canvas-feedback.zip`, which contains 5 files. Upload it to the platform with "Re-Upload Submissions"
+wrote feedback for 7 students to `class-grades/canvas-feedback.zip`. After the grades, upload it with "Re-Upload Submissions"
 no feedback file was written for 508: the student has no upload on Canvas to which the feedback could be attached
 
 "#]]
@@ -105,7 +105,7 @@ this group report does not include late penalties or exceptions for individual s
 
     let first = read_feedback_zip(&dir, "canvas");
     fs::remove_file(dir.path("class-grades/canvas-feedback.zip")).expect("removed");
-    run_for_output(&dir, "report class-grades --export canvas", 0);
+    run_for_output(&dir, command, 0);
     assert!(read_feedback_zip(&dir, "canvas") == first, "the same content has the same bytes");
 
     // `grader` updates the feedback zip when the grades change, even without `--export`.
@@ -113,16 +113,16 @@ this group report does not include late penalties or exceptions for individual s
     dir.write("ex.csv", "id,bonus,reason\n501,-1,Regraded\n502,-1,Bob's\n505,-1,Eve's\n");
     dir.write(
         "grader.toml",
-        "starter = 'starter'\nhidden = ['/two']\n[points]\nsuites = { s = 8 }\n",
+        "starter = 'starter'\nhidden = ['/two']\n[points]\nsuites = { s = 8 }\nmaximum = 8\n",
     );
     dir.write("class-grades/reports/504/report.json", "damaged");
     let command = "class class --list list.csv --exceptions ex.csv";
     assert_data_eq!(
         output_after_export(&dir, command, 0),
         str![[r#"
-wrote feedback for 4 students to `class-grades/canvas-feedback.zip`, which contains 3 files. Upload it to the platform with "Re-Upload Submissions"
+no grade was exported for 503: the student is excused on the platform
+wrote feedback for 4 students to `class-grades/canvas-feedback.zip`. After the grades, upload it with "Re-Upload Submissions"
 no feedback file was written for 502: the file would also reach a group member who is left out of the export
-no feedback file was written for 503: the grade is left out of the export
 no feedback file was written for 508: the student has no upload on Canvas to which the feedback could be attached
 no feedback file was written for 504: the student's report file is missing. To write the report again, run `grader class` with `--again ID`
 
@@ -130,11 +130,7 @@ no feedback file was written for 504: the student's report file is missing. To w
     );
     assert!(inboxes().into_keys().eq([501, 505, 506, 507]) && inboxes()[&501].contains("Regraded"));
     fs::remove_file(dir.path("class-grades/canvas.csv")).expect("removed");
-    let output = run_for_output(&dir, command, 0);
-    assert!(
-        output.contains("feedback file was renamed to `class-grades/canvas-feedback.zip.old`"),
-        "{output}"
-    );
+    run_for_output(&dir, command, 0);
     assert!(!dir.path("class-grades/canvas-feedback.zip").exists());
 }
 
@@ -144,7 +140,7 @@ fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
     write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
-    dir.write("grader.toml", &format!("hidden = ['/two']\n{LATE_SETTINGS}"));
+    dir.write("grader.toml", &format!("hidden = ['/two']\npoints.maximum = 4\n{LATE_SETTINGS}"));
     let mut comments: BTreeMap<u64, String> = (11..=14).map(|id| (id, String::new())).collect();
     let grade = |comments: &mut BTreeMap<u64, String>, exceptions: &str| {
         let mut sheet = "Identifier,Full name,Grade,Maximum grade,Feedback comments\n".to_owned();
@@ -173,7 +169,8 @@ fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
 12: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: Grade: 0 of 100. Report: no points, no submission; nothing was submitted. [grader 11c3b4]
-wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which contains 4 files. Upload it to the platform with "Upload multiple feedback files in a zip"
+the grades already follow your late rules. Keep "Grade penalties" turned off in Moodle, or late students lose points twice
+wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. After the grades, upload it with "Upload multiple feedback files in a zip"
 
 "#]]
     );
@@ -200,8 +197,9 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which conta
 13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: - ill,
   excused
+importing moodle.csv will lower 1 grade: ann from 90 to 75
 the existing comments in Moodle are not replaced for these students: bob (the comment was edited by hand and is now out of date), 14. To add the comments for the other students, import `class-grades/moodle-comments.csv` before you import the grades
-wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which contains 4 files. Upload it to the platform with "Upload multiple feedback files in a zip"
+wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. After the grades, upload it with "Upload multiple feedback files in a zip"
 
 "#]]
     );
@@ -216,8 +214,9 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`, which conta
         "list.csv",
         "Student,ID,Section,Lab (72)\nPoints Possible,,,4\nann,1,A,\nbob,2,A,\ncy,3,A,\n",
     );
-    let output =
-        run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
+    let command = "class class --list list.csv --exceptions ex.csv --export canvas";
+    let output = run_for_output(&dir, command, 124);
+    assert!(output.contains("delete its outdated file `class-grades/moodle.csv.old`"), "{output}");
     assert!(
         output.contains(
             "no feedback file was written for any student: the student has no upload on Canvas"

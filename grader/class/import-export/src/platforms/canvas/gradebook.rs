@@ -1,5 +1,7 @@
 //! Builds the file for "Grades > Import" in Canvas from the gradebook that Canvas exported.
 
+use std::collections::BTreeSet;
+
 use reports::class::{Class, Line, List};
 use reports::remarks;
 
@@ -63,7 +65,7 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     let (mut list, grade_column) = (with_columns(&list, &columns), columns.len() - 1);
     "    Points Possible".clone_into(&mut list.points_possible[0]);
     list.points_possible[grade_column] = maximum.to_string();
-    Ok(Sheet { list, id_column: 1, grade_column, max_points: maximum })
+    Ok(Sheet { list, id_column: 1, grade_column, max_points: maximum, locked: BTreeSet::new() })
 }
 
 /// Returns the title and the ID of the assignment in a gradebook's `heading`, and the heading

@@ -1,5 +1,7 @@
 //! Support for Moodle. A Moodle download contains no submission times, but the grading worksheet
 //! does.
+//!
+//! The comments cite files in the folder `mod/assign` of Moodle 5.3, at commit e1db652a.
 
 mod status;
 mod worksheet;
@@ -27,10 +29,19 @@ pub(super) static PLATFORM: Platform = Platform {
         feedback_button: "Upload multiple feedback files in a zip",
         lists_all_assignments: false,
         comment_column: Some(worksheet::COMMENTS_COLUMN),
+        // `feedback/offline/locallib.php` skips a grade above the maximum.
         accepts_bonus: false,
-        // Some versions of Moodle treat an imported 0 as "no change". See
-        // `mod/assign/feedback/offline/locallib.php` in Moodle at commit 0bd8f1fd.
-        may_skip_zero: true,
+        // The same file treats the number 0 as "no change". Moodle stores five decimals
+        // (`db/install.xml`), so this number becomes exactly 0.
+        zero: "0.000001",
+        // The same file skips a line whose `Last modified (grade)` is outdated.
+        skips_changed_grades: true,
+        // The worksheet shows the grade before this penalty, and has no sign of the setting
+        // (`gradingtable.php`).
+        late_penalty_setting: "Grade penalties",
+        // `feedback/file/importziplib.php` reads the number in a file name as a participant's
+        // number. In a group assignment, it reads the number as the ID of a group.
+        takes_feedback_by_student: true,
         renames_feedback: false,
         recognizes_list: worksheet::is_worksheet,
         build_sheet: worksheet::build_sheet,

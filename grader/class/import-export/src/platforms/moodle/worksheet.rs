@@ -1,12 +1,16 @@
 //! Builds the file for "Upload grading worksheet" in Moodle from the worksheet that Moodle
 //! exported.
+//!
+//! The comments cite files in the folder `mod/assign` of Moodle 5.3, at commit e1db652a.
 
 use reports::class::{Class, List};
 
 use crate::sheet::{Sheet, column_index, padded, parse_max_points, with_columns};
+use crate::table::column::is_blank;
 use crate::{Error, Result};
 
-/// The columns that Moodle's importer requires, in any position.
+/// The columns that Moodle's importer requires, in any position. It ignores unknown columns
+/// (`feedback/offline/importgradeslib.php`).
 const REQUIRED_COLUMNS: [&str; 3] = ["Identifier", "Grade", "Last modified (grade)"];
 pub(super) const COMMENTS_COLUMN: &str = "Feedback comments";
 /// The text columns that are omitted from the export, because an import would overwrite their
@@ -43,9 +47,23 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
             .is_none()
             .then(|| (REQUIRED_COLUMNS[2].to_owned(), None)),
     );
+    // A grade cannot be changed if it is locked or overridden in Moodle's gradebook, or if a
+    // marking workflow has released it (`gradingtable.php`).
+    let locked = column_index(&list, "Grade can be changed").map_or_default(|column| {
+        let lines = list.lines.iter().filter(|line| line.cells[column].eq_ignore_ascii_case("No"));
+        lines.map(|line| line.id.clone()).collect()
+    });
     // A worksheet has no row with the maximum points. An empty list writes no such row.
-    let list = List { points_possible: Vec::new(), ..with_columns(&list, &columns) };
-    let [id_column, grade_column] = [REQUIRED_COLUMNS[0], REQUIRED_COLUMNS[1]]
-        .map(|heading| column_index(&list, heading).unwrap_or(0));
-    Ok(Sheet { list, id_column, grade_column, max_points: maximum })
+    let mut list = List { points_possible: Vec::new(), ..with_columns(&list, &columns) };
+    let [id_column, grade_column, modified_column] =
+        REQUIRED_COLUMNS.map(|heading| column_index(&list, heading).unwrap_or(0));
+    // A feedback file makes Moodle create an empty grade that has the time of the submission
+    // (`get_user_grade` in `locallib.php`). Moodle would skip a line without a time as outdated. A
+    // grade that a person enters has a later time, so Moodle still protects that grade.
+    if let Some(submitted_column) = column_index(&list, "Last modified (submission)") {
+        for line in list.lines.iter_mut().filter(|line| is_blank(&line.cells[modified_column])) {
+            line.cells[modified_column] = line.cells[submitted_column].clone();
+        }
+    }
+    Ok(Sheet { list, id_column, grade_column, max_points: maximum, locked })
 }
