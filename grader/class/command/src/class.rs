@@ -11,7 +11,6 @@ use class_import_export::roster::{Roster, RosterReader};
 use class_ledger::decide::{Decision, decide};
 use class_ledger::doubt::Doubt;
 use class_ledger::grade::Need;
-use class_ledger::hand_in::{HandIn, Source};
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
 
@@ -262,15 +261,8 @@ impl DecidedClass {
     /// Saves the answers that were passed with `--answer`. Fails if an answer is invalid, for
     /// example because it refers to an unknown question.
     fn save_answers(&mut self) -> Result<()> {
-        let ClassState { answers, facts, ledger, .. } = &mut self.state;
+        let ClassState { answers, facts, .. } = &mut self.state;
         export::repeat_export_questions(&self.plan, facts, answers);
-        // The instructor has just confirmed the assignment, so the export must not ask again.
-        if let Some(id) = &self.decision.assignment_doubt
-            && ledger.answers.contains_key(id)
-            && !answers.stored().contains_key(id)
-        {
-            facts.forget_exported_uploads();
-        }
         let previous_rows = self.plan.summary.iter().flat_map(|class| &class.submissions);
         for answer in answers.drop_lapsed(previous_rows.flat_map(|row| &row.questions)) {
             terminal::warn(&format!(
@@ -290,21 +282,8 @@ impl DecidedClass {
         if self.plan.is_preview {
             return self.recorder.old_digests.mark_new_class(facts);
         }
-        facts.contents.uploads.clear();
         for grade in &self.decision.grades {
-            let student = &self.policy.students[grade.student];
-            ledger.record_basis(student, grade);
-            // Record the digest of each graded upload, so that an export can detect a download that
-            // belongs to a different assignment.
-            let counted =
-                grade.counted.as_ref().and_then(|counted| ledger.hand_in(&counted.hand_in));
-            let digest = counted.map_or("", HandIn::subject);
-            let is_upload = |hand_in: &HandIn| {
-                hand_in.subject() == digest && !matches!(hand_in.source, Source::Repair { .. })
-            };
-            if !digest.is_empty() && ledger.present(student.all_accounts()).any(is_upload) {
-                facts.contents.uploads.insert(grade.row.clone(), digest.to_owned());
-            }
+            ledger.record_basis(&self.policy.students[grade.student], grade);
         }
         if policy::is_roster_trusted(self.policy.groups_doubt.as_ref(), ledger) {
             ledger.confirm_groups(&self.policy.students, &self.decision.grades);

@@ -291,6 +291,9 @@ impl ClassPlan {
             &[&out].into_iter().chain(&args.take_over).chain(&args.merge),
         );
         let lock = FolderLock::acquire(&out)?;
+        if !is_preview {
+            crate::export::mark_as_outdated(&out)?;
+        }
         let lab = lab_from_settings(settings)?;
         let stored = StoredSummaries::read(&out, args.take_over.as_ref());
         let input_paths = [&args.list, &args.exceptions, &args.starter.starter];

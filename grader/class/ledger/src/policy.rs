@@ -234,7 +234,7 @@ impl Policy {
     }
 
     /// Returns how many of the [remaining days](Self::grace_left_in_term) can be used in this lab.
-    pub(crate) fn grace_left_in_lab(&self, student: &Student, spent: u64) -> u64 {
+    pub fn grace_left_in_lab(&self, student: &Student, spent: u64) -> u64 {
         self.grace_left_in_term(student, spent).min(self.grace_days_per_lab.unwrap_or(u64::MAX))
     }
 }

@@ -156,6 +156,7 @@ fn export_rounds_a_grade_only_after_scaling() {
     let gradebook = "Student,ID,Section,Lab (72)\nPoints Possible,,,200\nAnn,1,A,\n";
     write_files(&dir, &[package_files("class/1/", "bad"), file("list.csv", gradebook)]);
     dir.write("ex.csv", "id,points\n1,1.3349\n");
+    dir.write("grader.toml", "points.maximum = 4\n");
     run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
     assert_eq!(read_canvas_export(&dir).1, [("1".to_owned(), 66.75)].into());
 }

@@ -1,7 +1,6 @@
 //! Writes the rows, the summary and the exports of a class that is being graded.
 
 use protocol::cut;
-use reports::Shard;
 use reports::class::{self, Class};
 use reports::terminal::Options;
 
@@ -99,12 +98,11 @@ impl Grading<'_> {
     }
 
     /// Writes and prints the summary of the class, and writes the exports. Returns `true` if an
-    /// export raised a question about the platform's gradebook that is still unanswered.
+    /// export has failed, or lacks a student who still needs a grade.
     pub(super) fn write_summary(&mut self, summary: &mut Class) -> Result<bool> {
         let folders = self.invocation.folders;
+        let exports = Exports::generate(&self.class, summary, folders);
         let DecidedClass { plan, state, decision, .. } = &mut self.class;
-        let importers = if plan.shard == Shard::ALL { &plan.exports[..] } else { &[] };
-        let exports = Exports::generate(importers, summary, folders, &state.facts, &state.answers);
         if let Ok(exports) = &exports {
             exports.put_under_review(summary);
         }
@@ -129,6 +127,6 @@ impl Grading<'_> {
             Screen::Stdout.print("\n")?;
             summary::print_explanations(summary, &plan.explain)?;
         }
-        Ok(exports.has_questions())
+        Ok(exports.is_unfinished())
     }
 }

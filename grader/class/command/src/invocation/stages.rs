@@ -48,7 +48,7 @@ pub(super) struct Tested<'a> {
 pub(super) struct Summarized<'a> {
     grading: Grading<'a>,
     error_code: Option<u8>,
-    export_has_questions: bool,
+    is_export_unfinished: bool,
 }
 
 impl Invocation<'_> {
@@ -196,15 +196,15 @@ impl<'a> Tested<'a> {
         let Self { mut grading, error_code } = self;
         grading.class.save()?;
         let mut summary = grading.build_summary()?;
-        let export_has_questions = grading.write_summary(&mut summary)?;
-        Ok(Summarized { grading, error_code, export_has_questions })
+        let is_export_unfinished = grading.write_summary(&mut summary)?;
+        Ok(Summarized { grading, error_code, is_export_unfinished })
     }
 }
 
 impl Summarized<'_> {
     /// Returns the exit code. Warns if the time was over before every selected row was graded.
     pub(super) fn finish(self) -> u8 {
-        let Self { grading, error_code, export_has_questions } = self;
+        let Self { grading, error_code, is_export_unfinished } = self;
         let Grading { invocation, class, journal, .. } = &grading;
         let has_ungraded_rows = grading.selected_grades().any(|grade| {
             !journal.grades.get(&grade.row).is_some_and(|entry| is_entry_for_grade(entry, grade))
@@ -221,7 +221,7 @@ impl Summarized<'_> {
         // scheduler does not retry the shard. The invocation that merges the shards reports the
         // questions.
         let has_open_questions = class.plan.shard == Shard::ALL
-            && (export_has_questions
+            && (is_export_unfinished
                 || grading.selected_grades().any(|grade| !grade.questions.is_empty()));
         let code = if has_ungraded_rows || has_open_questions { CLASS_UNFINISHED } else { PASSED };
         invocation.interrupt.signal().map_or_else(|| error_code.unwrap_or(code), exit::interrupted)

@@ -78,8 +78,9 @@ fn scaled_bonus_above_the_maximum_holds_back_the_export() {
 }
 
 #[test]
-fn scaling_without_a_grade_above_the_maximum_raises_no_question() {
-    assert_eq!(course(100, "", "id,bonus\n101,-8\n").grade(GRADE).exported(), "101=90 102=100");
+fn export_without_a_guessed_scale_raises_no_question() {
+    let stated = course(100, "maximum = 80\n", "id,bonus\n101,-8\n");
+    assert_eq!(stated.grade(GRADE).exported(), "101=90 102=100");
     assert_eq!(course(80, "", "id,bonus\n101,8\n").grade(GRADE).exported(), "101=88 102=80");
 }
 

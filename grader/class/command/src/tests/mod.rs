@@ -5,6 +5,7 @@ mod canvas_files;
 mod copies;
 mod grace;
 mod hand_graded;
+mod moodle_export;
 mod other_folders;
 mod rows;
 mod rulings;

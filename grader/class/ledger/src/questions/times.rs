@@ -122,6 +122,15 @@ impl TimedUpload<'_> {
             .with_accept(DueTime::Own, "first-deadline", "yes, use the first of the two deadlines")
     }
 
+    /// Creates the question for an upload whose `time` is earlier than in the previous list.
+    pub(crate) fn earlier_time_question(self, time: &ZonedDateTime) -> TypedDoubt<Arrival> {
+        let text = "The student list has an earlier submission time than the previous list, so it \
+                    may be outdated. Is the earlier time correct? If not, download the list again.";
+        let facts = ["earlier time", self.row, &stored_keys::submitted_time(time), self.digest];
+        arrival(Doubt::new(Topic::Late, &facts, text), "earlier-time", "yes, use the earlier time")
+            .shared_as(&["earlier-time"], text)
+    }
+
     /// Creates the question for a student whose files have changed, although the student list or
     /// the `--exceptions` file still shows the `time` of the previous upload.
     pub(crate) fn time_of_other_files_question(self, time: &ZonedDateTime) -> TypedDoubt<Arrival> {

@@ -110,6 +110,12 @@ impl<'a> Scenario<'_, 'a> {
             upload.when = When::At(self.first_or_later_time(upload, first, time, stated));
             return;
         }
+        if !upload.is_excepted && stated.status.is_some() && self.is_backdated(upload, time) {
+            let doubt = self.timed_upload(upload, stated).earlier_time_question(time);
+            let arrival = self.choose(doubt);
+            upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
+            return;
+        }
         let is_for_these_files = self.tie_time_to_upload(upload, time, stated);
         if !is_for_these_files && self.is_time_of_newer_upload(upload, time) {
             upload.when = upload.hand_in.stated_time.map_or(upload.when, When::At);
@@ -172,6 +178,15 @@ impl<'a> Scenario<'_, 'a> {
             statement += &suffix;
         }
         self.subject_of(statement, digest) == digest
+    }
+
+    /// Returns whether `time` is before all times that earlier student lists had for `upload`. A
+    /// platform never moves a time back, so the current list is then probably outdated.
+    fn is_backdated(&self, upload: &Candidate<'a>, time: &ZonedDateTime) -> bool {
+        let statements = self.row.ledger.statements.get(&self.row.student.id).into_iter().flatten();
+        let about_upload = statements.filter(|(_, subject)| *subject == upload.digest());
+        let times = about_upload.filter_map(|(key, _)| Some(ListedTime::parse(key)?.written));
+        times.min().is_some_and(|earliest| time.datetime() < earliest)
     }
 
     /// Returns the earliest time that the student list has ever had for the work `digest`, if that
