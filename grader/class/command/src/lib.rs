@@ -73,7 +73,7 @@ mod copies;
 mod downloads;
 mod earlier_rows;
 pub mod examiner;
-pub mod export;
+mod export;
 mod feedback;
 pub mod folders;
 mod grace;

@@ -256,6 +256,9 @@ impl ClassPlan {
             &[&out].into_iter().chain(&args.merge),
         );
         let lock = FolderLock::acquire(&out)?;
+        if !is_preview {
+            crate::export::mark_as_outdated(&out)?;
+        }
         let lab = lab_from_settings(settings)?;
         let summary = Class::read(&out).ok();
         let stored_list = || List::from_summary(summary.as_ref()?, &out);

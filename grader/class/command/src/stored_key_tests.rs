@@ -143,7 +143,7 @@ impl Course {
         self.add_package("ann", 1);
         self.add_package("bob", 2);
         self.write("class/bob/src/lib.rs", "// undetermined");
-        self.grade(&format!("--out @/lab1 {first_args}"));
+        self.grade(&format!("--out @/lab1 --earlier none {first_args}"));
         fs::remove_dir_all(self.path("class")).expect("removed");
         self.add_package(student, 3);
         self.write("exceptions.csv", &format!("id,submitted\n{student},2026-03-01 13:00\n"));
@@ -293,12 +293,6 @@ const GRADING_CASES: &[Case] = &[
     ("earlier lab has other students", |course| course.ids_after_lab("", "cyd")),
     ("one foreign grade", |course| course.export(1, ["1", ""])),
     ("many foreign grades", |course| course.export(1, ["1", "1"])),
-    ("another assignment", |course| {
-        course.export(1, ["", ""]);
-        // Without the ledger, only the export can notice that the uploads have changed.
-        fs::remove_file(course.path("class-grades/ledger.json")).expect("removed");
-        course.export(3, ["", ""])
-    }),
 ];
 
 const JOURNAL_CASES: &[Case] = &[
@@ -335,7 +329,7 @@ const JOURNAL_CASES: &[Case] = &[
         course.adjustment_hashes()
     }),
     ("grace days", |course| {
-        course.write("grader.toml", &format!("{LATE_RULES}grace-days = 1\n"));
+        course.write("grader.toml", &format!("{LATE_RULES}grace-days = 1\n[class]\nearlier = []\n"));
         for name in ["a", "b", "c"] {
             course.add_package(name, 1);
         }

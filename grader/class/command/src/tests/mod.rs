@@ -6,6 +6,7 @@ mod copies;
 mod deadlines;
 mod grace;
 mod hand_graded;
+mod moodle_export;
 mod other_folders;
 mod rows;
 mod rulings;
