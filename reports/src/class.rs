@@ -6,6 +6,7 @@
 //! | `csv` | CSV output for a spreadsheet or a course platform |
 //! | `hand_ins` | the explanation of one grade |
 //! | `intake` | data from the platform's download and from the student list |
+//! | `remarks` | the remarks that many rows share |
 //! | `review` | questions that must be answered before a grade is final |
 //! | [`survey`] | problems that many submissions have in common |
 //! | `terminal` | text output for the terminal |
@@ -14,6 +15,7 @@ pub mod compare;
 mod csv;
 mod hand_ins;
 mod intake;
+mod remarks;
 mod review;
 pub mod survey;
 mod terminal;
@@ -36,6 +38,7 @@ use crate::verdict::TestVerdict;
 pub use csv::render as to_csv;
 pub use hand_ins::{GraceDays, ListedHandIn, RulingOption, render as explanation_to_text};
 pub use intake::{HandedIn, Line, List, Origin, Platform};
+pub(crate) use remarks::SharedRemarks;
 pub use review::{Answer, Question, Topic};
 pub use terminal::{questions as questions_to_text, render as to_text};
 pub(crate) use terminal::{review_status_summary, sandbox_warnings, score_spread, status_summary};
@@ -102,6 +105,8 @@ pub enum Status {
     DoesNotBuild,
     /// A submission was expected, but none was found.
     NoSubmission,
+    /// The upload could not be read, for example because it is a damaged archive.
+    Unreadable,
     /// The submission was built, but it did not report what it implements, or it implements nothing
     /// that is tested.
     NoTests,
@@ -125,6 +130,7 @@ impl std::fmt::Display for Status {
             Self::OutOfTime => "out of time",
             Self::DoesNotBuild => "does not build",
             Self::NoSubmission => "no submission",
+            Self::Unreadable => "unreadable",
             Self::NoTests => "no tests",
             Self::Review => "review",
         })

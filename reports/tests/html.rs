@@ -179,8 +179,8 @@ fn class_page_starts_with_grades_and_late_days() {
     assert!(text.contains("points\ndays late\ngrace days used\ngrace days left\n"), "{text}");
     assert!(text.contains("ann (Ann, \"A.\")\n33\n2\n1\n4\n33\n"), "{text}");
     let (overview, uploads) = text.split_once("All uploads").unwrap();
-    assert!(overview.contains("bob\nsubmitted 2 days late\n") && !overview.contains(note));
-    assert_eq!(uploads.matches(note).count(), 2);
+    assert!(overview.contains("bob\nsubmitted 2 days late\n"));
+    assert_eq!([overview, uploads].map(|part| part.matches(note).count()), [1, 0]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::{Class, Question, Row, Status};
+use super::{Class, Question, Row, SharedRemarks, Status};
 use crate::table::{Align, Cell, Table};
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
@@ -35,13 +35,15 @@ pub fn render(class: &Class, options: Options) -> String {
         ("other", Align::Right),
         ("", Align::Left),
     ]);
+    let shared = SharedRemarks::new(&class.submissions);
     for row in class.rows_by_urgency() {
         let mut cells = result_cells(row);
         cells.insert(0, name_cell(&mut table, &row.id, row.name.as_deref()));
         table.push_row(cells);
-        if let Some(reason) = &row.reason {
+        let reason = shared.other_remarks(row).join("; ");
+        if !reason.is_empty() {
             let width = options.width.max(40) - 6;
-            let lines = wrap(&plain(reason), width);
+            let lines = wrap(&plain(&reason), width);
             let ellipsis = if lines.len() > MAX_REASON_LINES { " …" } else { "" };
             for (index, line) in lines.iter().take(MAX_REASON_LINES).enumerate() {
                 let end = if index + 1 == MAX_REASON_LINES { ellipsis } else { "" };
@@ -55,7 +57,10 @@ pub fn render(class: &Class, options: Options) -> String {
         let _ = writeln!(text, "  {line}");
     }
     text.push('\n');
-    for line in totals_text(class).lines().flat_map(|line| wrap(line, options.width.max(40))) {
+    let remarks: String = shared.lines().map(|line| plain(&line) + "\n").collect();
+    for line in
+        (remarks + &totals_text(class)).lines().flat_map(|line| wrap(line, options.width.max(40)))
+    {
         let _ = writeln!(text, "{line}");
     }
     text
@@ -212,6 +217,7 @@ fn format_status_counts(statuses: &[Status]) -> String {
         Status::OutOfTime,
         Status::DoesNotBuild,
         Status::NoSubmission,
+        Status::Unreadable,
         Status::NoTests,
         Status::Review,
     ];

@@ -12,8 +12,8 @@ use super::bundle::{self, Bundle};
 use super::head::{Badge, FailedTests, Footer, Header, Remark, VerdictCount};
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, ListedHandIn, Row, RulingOption, Status, review_status_summary,
-    sandbox_warnings, score_spread, status_summary,
+    Class, FlakyTest, ListedHandIn, Row, RulingOption, SharedRemarks, Status,
+    review_status_summary, sandbox_warnings, score_spread, status_summary,
 };
 use crate::plain_text::sanitize_line;
 use crate::score::Score;
@@ -103,8 +103,10 @@ pub fn render_in(folder: &Path, class: &Class, survey: &Survey) -> String {
 }
 
 fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
-    let head = class_header(class, survey);
     let rows = &class.submissions;
+    let shared = SharedRemarks::new(rows);
+    let mut head = class_header(class, survey);
+    head.remarks.extend(shared.lines().map(|line| Remark::new(false, &line)));
     let flaky_rows = rows.iter().filter(|row| !row.flaky.is_empty());
     let columns = score_columns(class);
     let page = ClassPage {
@@ -121,7 +123,7 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
         flaky: flaky_rows.map(|row| links.row_link(row, &format_flaky_tests(&row.flaky))).collect(),
         remarkable: rows
             .iter()
-            .filter_map(|row| Some(links.row_link(row, &remark_without_notes(row)?)))
+            .filter_map(|row| Some(links.row_link(row, &remark_without_notes(row, &shared)?)))
             .collect(),
         columns: columns.iter().map(|(heading, _)| *heading).collect(),
         submissions: class
@@ -132,7 +134,7 @@ fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
         explained: rows
             .iter()
             .filter(|row| !row.hand_ins.is_empty())
-            .map(|row| UploadHistory::new(row, links))
+            .map(|row| UploadHistory::new(row, &shared, links))
             .collect(),
         written: Footer::new(&class.tool, &class.schema),
         bundle: Bundle::from_assets(&bundle::CLASS_ASSETS),
@@ -168,15 +170,12 @@ fn score_columns(class: &Class) -> Vec<Column> {
 /// Routine notes about the upload are removed from the explanation, because the list of uploads
 /// already shows them. The notes stay if the staff repaired the work, or if the row has no list of
 /// uploads.
-fn remark_without_notes(row: &Row) -> Option<String> {
-    let reason = row.reason.as_deref()?;
-    let notes = row.handed_in.notes.join("; ");
-    if row.hand_ins.is_empty() || !row.handed_in.repaired.is_empty() {
-        return Some(reason.to_owned());
+fn remark_without_notes(row: &Row, shared: &SharedRemarks<'_>) -> Option<String> {
+    let mut remarks = shared.other_remarks(row);
+    if !row.hand_ins.is_empty() && row.handed_in.repaired.is_empty() {
+        remarks.retain(|remark| row.handed_in.notes.iter().all(|note| note != remark));
     }
-    // The notes are the last part of the reason.
-    let remark = reason.strip_suffix(&format!("; {notes}")).unwrap_or(reason);
-    (reason != notes).then(|| remark.to_owned())
+    (!remarks.is_empty()).then(|| remarks.join("; "))
 }
 
 fn class_header(class: &Class, survey: &Survey) -> Header {
@@ -222,6 +221,7 @@ fn status_counts(rows: &[Row]) -> Vec<VerdictCount> {
         (Status::OutOfTime, Badge::unknown("out of time")),
         (Status::DoesNotBuild, Badge::fail("not built")),
         (Status::NoSubmission, Badge::none("no submission")),
+        (Status::Unreadable, Badge::fail("unreadable")),
         (Status::NoTests, Badge::fail("no tests")),
     ];
     let rows_with = |status| rows.iter().filter(|row| row.status == status).count() as u64;
@@ -291,7 +291,7 @@ impl SubmissionGroup {
 }
 
 impl UploadHistory {
-    fn new(row: &Row, links: &LinkBuilder) -> Self {
+    fn new(row: &Row, shared: &SharedRemarks<'_>, links: &LinkBuilder) -> Self {
         let hand_in = |listed: &ListedHandIn| UploadView {
             what: links.titled_report_link(&listed.what, listed.report.as_deref()),
             when: sanitize_line(&listed.describe_time()),
@@ -300,7 +300,8 @@ impl UploadHistory {
             counts: listed.counts,
             options: listed.options.clone(),
         };
-        let remarks = row.reason.iter().cloned().chain(row.grace.map(|days| days.to_string()));
+        let reason = Some(shared.other_remarks(row).join("; ")).filter(|text| !text.is_empty());
+        let remarks = reason.into_iter().chain(row.grace.map(|days| days.to_string()));
         Self {
             submission: links.scored_row_link(row),
             remarks: remarks.map(|remark| sanitize_line(&remark)).collect(),
