@@ -1,30 +1,40 @@
-//! Reads Canvas's roster of groups and its report on late assignments.
+//! Reads the teams file (`--groups`) and Canvas's report on late assignments.
 //!
 //! The grades folder keeps a copy of both files, so that a forgotten option changes no grade.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 
-use class_import_export::groups::{self, LostGroups};
 use class_import_export::late_report::{Lab, LateReport};
 use class_import_export::list::List;
 use class_import_export::member::Member;
-use reports::class::Question;
+use class_import_export::{groups, names};
+use reports::class::Class;
 use reports::units::plural;
 
 use crate::exit::{Result, Stop};
 use crate::folders::ReportFolders;
+use crate::other_folders;
+use crate::overview::shown;
 use crate::plan::ClassPlan;
 use crate::state::ClassState;
-use crate::terminal;
 
 const GROUPS_COPY: &str = "copy-of-groups";
+/// The file with the path of the teams file, which is read instead of the copy while it exists. A
+/// relative path starts at the folder that contains the grades folder.
+const GROUPS_PATH: &str = "path-of-groups";
 const LATE_REPORT_COPY: &str = "copy-of-late-report";
 
 /// The paths of the two files, and the content of the report.
 #[derive(Debug, Default)]
 pub(crate) struct CanvasFiles {
     pub(crate) groups: Option<PathBuf>,
+    /// Whether the teams file equals the copy that an earlier invocation stored.
+    are_groups_unchanged: bool,
+    /// Whether the instructor passed `--groups none`.
+    are_groups_off: bool,
+    /// Whether the teams come from the student list of the previous invocation.
+    are_groups_kept: bool,
     late_report: Option<PathBuf>,
     pub(crate) late_uploads: Option<LateReport>,
 }
@@ -38,14 +48,24 @@ impl CanvasFiles {
         late_report: Option<PathBuf>,
         folders: &(impl Iterator<Item = &'a PathBuf> + Clone),
     ) -> Self {
-        let find = |given: Option<PathBuf>, name: &str| match given {
-            Some(file) => Some(file).filter(|file| file.as_os_str() != "none"),
-            None => folders.clone().map(|folder| folder.join(name)).find(|copy| copy.is_file()),
+        // A path from the settings starts with the folder of the settings file.
+        let is_on = |file: &PathBuf| !file.ends_with("none");
+        let find_copy =
+            |name| folders.clone().map(|folder| folder.join(name)).find(|copy| copy.is_file());
+        let copy = find_copy(GROUPS_COPY);
+        let original = || {
+            let record = absolute(find_copy(GROUPS_PATH)?).ok()?;
+            let file = record.ancestors().nth(2)?.join(fs::read_to_string(&record).ok()?);
+            file.is_file().then_some(file)
         };
+        let groups = groups.or_else(original).or_else(|| copy.clone());
+        let content = |file: Option<&PathBuf>| fs::read(file?).ok();
         Self {
-            groups: find(groups, GROUPS_COPY),
-            late_report: find(late_report, LATE_REPORT_COPY),
-            late_uploads: None,
+            are_groups_unchanged: content(groups.as_ref()) == content(copy.as_ref()),
+            are_groups_off: groups.as_ref().is_some_and(|file| !is_on(file)),
+            groups: groups.filter(is_on),
+            late_report: late_report.or_else(|| find_copy(LATE_REPORT_COPY)).filter(is_on),
+            ..Self::default()
         }
     }
 
@@ -66,27 +86,38 @@ impl CanvasFiles {
             })?;
             folders.write_bytes(name, &content)?;
         }
+        match self.groups.as_ref().and_then(|file| absolute(file).ok()) {
+            Some(file) if file.ends_with(GROUPS_COPY) => {}
+            Some(file) => {
+                let out = absolute(out).unwrap_or_default();
+                let file = file.strip_prefix(out.parent().unwrap_or(&out)).unwrap_or(&file);
+                folders.write_bytes(GROUPS_PATH, file.as_os_str().as_encoded_bytes())?;
+            }
+            None => drop(fs::remove_file(out.join(GROUPS_PATH))),
+        }
         Ok(())
     }
 
-    /// Returns the lines of the overview that describe the two files.
-    pub(crate) fn describe(&self) -> String {
-        let groups = self.groups.as_ref().map(|file| (file, "the groups of the students".into()));
-        let report = self.late_report.as_ref().zip(self.late_uploads.as_ref().map(describe_report));
-        let lines = groups.into_iter().chain(report);
-        lines
-            .map(|(file, content)| [file.display().to_string(), content].join(": ") + "\n")
-            .collect()
+    /// Returns the part of the overview that counts the teams of `list`, and names their source.
+    pub(crate) fn describe_teams(&self, list: &List) -> String {
+        let count = list.table.groups(names::plain).len();
+        let teams = plural(count as u64, "team");
+        match &self.groups {
+            Some(file) => format!(", {teams} from {}", shown(file)),
+            None if self.are_groups_kept => {
+                format!(", {teams} from the previous list (`--groups none` drops them)")
+            }
+            None if count > 0 => format!(", {teams}"),
+            None => String::new(),
+        }
     }
 
-    /// Warns about the lines of the report that belong to none of the `members` of the class.
-    pub(crate) fn warn_about_unused(&self, members: &[Member]) {
-        let unknown = self.late_uploads.as_ref().and_then(|late| late.unknown_students(members));
-        if let Some(ids) = unknown {
-            terminal::warn(&format!(
-                "these students are in the report on late assignments, but not in the class: {ids}"
-            ));
-        }
+    /// Returns the line of the overview that describes the report on late assignments.
+    pub(crate) fn describe_late_report(&self) -> String {
+        let report = self.late_report.as_ref().zip(self.late_uploads.as_ref());
+        report.map_or_default(|(file, report)| {
+            format!("{}: {}\n", shown(file), describe_report(report))
+        })
     }
 }
 
@@ -102,13 +133,13 @@ fn describe_report(report: &LateReport) -> String {
     format!("late uploads of {students} for `{title}`{}", extensions.unwrap_or_default())
 }
 
-/// Adds the groups to the student list of `plan`, and reads the report on late assignments. Without
-/// a student list, the roster of groups is used as the list.
+/// Adds the teams to the student list of `plan`, and reads the report on late assignments. Without
+/// a student list, the teams file is used as the list.
 pub(crate) fn read(plan: &mut ClassPlan) -> Result<()> {
-    if let Some(roster) = &plan.canvas_files.groups {
+    if let Some(file) = &plan.canvas_files.groups {
         match &mut plan.list {
-            Some(list) => groups::apply_roster(roster, list)?,
-            None => plan.list = Some(List::read(roster)?),
+            Some(list) => groups::apply_file(file, plan.canvas_files.are_groups_unchanged, list)?,
+            None => plan.list = Some(List::read(file)?),
         }
     }
     let Some(file) = &plan.canvas_files.late_report else { return Ok(()) };
@@ -128,15 +159,44 @@ pub(crate) fn read(plan: &mut ClassPlan) -> Result<()> {
     Ok(())
 }
 
-/// Keeps the groups of the previous student list if the current list has none. Returns the question
-/// whether that is right, unless the instructor has answered it.
-pub(crate) fn restore_groups(plan: &mut ClassPlan, state: &mut ClassState) -> Option<Question> {
-    let previous = plan.summary.as_ref()?.list.as_ref()?;
-    match groups::restore(previous, plan.list.as_mut()?, &state.answers)? {
-        LostGroups::Kept(question) => question,
-        LostGroups::Dropped => {
-            state.ledger.forget_teams();
-            None
+/// Keeps the teams of the previous student list if the current list has none, because a new
+/// download of the list lacks a column that the instructor added. `--groups none` drops the teams.
+pub(crate) fn keep_teams(plan: &mut ClassPlan, state: &mut ClassState) {
+    let previous = plan.summary.as_ref().and_then(|class| class.list.as_ref());
+    let Some((previous, list)) = previous.zip(plan.list.as_mut()) else { return };
+    let files = &mut plan.canvas_files;
+    let has_teams = !list.table.groups(names::plain).is_empty();
+    if list.is_group_assignment() || (has_teams && !(list.is_stored() && files.are_groups_off)) {
+        return;
+    }
+    let Some(teams) = groups::teams_in(previous, &list.table) else { return };
+    if files.are_groups_off || groups::were_denied(&state.answers) {
+        list.table.set_teams(vec![String::new(); teams.len()]);
+        state.ledger.forget_teams();
+    } else {
+        list.table.set_teams(teams);
+        files.are_groups_kept = true;
+    }
+}
+
+/// Asks whether the teams were forgotten, if this lab has no teams but another lab had teams.
+pub(crate) fn check_for_forgotten_teams(
+    plan: &ClassPlan,
+    state: &ClassState,
+    members: &mut [Member],
+) {
+    let Some(list) = &plan.list else { return };
+    if !list.table.groups(names::plain).is_empty() || groups::were_denied(&state.answers) {
+        return;
+    }
+    let mut folders = other_folders::neighbours(&absolute(&plan.out_folder).unwrap_or_default());
+    folders.extend(state.term.labs.iter().map(|lab| lab.folder.clone()));
+    for folder in folders {
+        let other_list = Class::read(&folder).ok().and_then(|class| class.list);
+        if let Some(teams) = other_list.and_then(|other| groups::teams_in(&other, &list.table)) {
+            let name = folder.file_name().unwrap_or_default().to_string_lossy();
+            let is_confirmed = plan.canvas_files.are_groups_off;
+            groups::ask_about_forgotten_teams(members, &teams, &name, is_confirmed, &state.answers);
         }
     }
 }

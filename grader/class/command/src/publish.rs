@@ -116,7 +116,10 @@ impl<'a> Publisher<'a> {
         let Some(counted) = grade.package() else {
             let reason = grade.counted.as_ref().and_then(|counted| counted.work.why_missing());
             let reason = reason.or(grade.ruling_notes.first().map(|_| "there is nothing to grade"));
-            let row = Row { status: Status::NoSubmission, ..Row::new(&grade.row) };
+            let is_unreadable =
+                grade.counted.as_ref().is_some_and(|counted| counted.work.is_unreadable);
+            let status = if is_unreadable { Status::Unreadable } else { Status::NoSubmission };
+            let row = Row { status, ..Row::new(&grade.row) };
             return Some(JournalEntry {
                 cause: Some(reason.unwrap_or(NO_UPLOAD_MESSAGE).to_owned()),
                 ..JournalEntry::new("", "", row)

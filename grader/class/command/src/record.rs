@@ -404,7 +404,12 @@ impl Recorder {
             let relative_path = found.path.strip_prefix(&contents.folder).unwrap_or(&found.path);
             let folder = (row_per_package && contents.found.len() > 1)
                 .then(|| names::from_path(relative_path));
-            Ok(Work { folder, ..self.build_work(account, found, contents.is_work, ledger)? })
+            let is_unreadable = contents.is_unreadable && found.package.is_err();
+            Ok(Work {
+                folder,
+                is_unreadable,
+                ..self.build_work(account, found, contents.is_work, ledger)?
+            })
         };
         let mut works: Vec<Work> = contents.found.iter().map(work).collect::<Result<_>>()?;
         works.shrink_to_fit();
@@ -453,7 +458,7 @@ impl Recorder {
             digest,
             kind: if is_starter { WorkKind::Starter } else { WorkKind::Solution },
             path: package.path().to_string_lossy().into_owned(),
-            folder: None,
+            ..Work::default()
         })
     }
 }

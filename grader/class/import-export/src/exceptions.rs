@@ -4,13 +4,13 @@
 //!
 //! A line applies to all submissions of its student, but not to the student's partners. A line is
 //! rejected if it matches no student. It is also rejected if it matches several students, unless it
-//! gives the name of their group's upload. An unknown column is rejected if it looks as if it
-//! should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
+//! gives the name of their group's upload. An unknown column is rejected, because its heading
+//! may be misspelt.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, anyhow, bail, ensure};
+use anyhow::{Context, anyhow, ensure};
 use jiff::ZonedDateTime;
 use protocol::{cut, harmless};
 
@@ -30,8 +30,6 @@ pub struct Exceptions {
     file: PathBuf,
     lines: Vec<ExceptionLine>,
     has_hand_graded_column: bool,
-    /// Warnings about the table, for example about lines and columns that were ignored.
-    pub remarks: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -70,11 +68,6 @@ fn standard_headings() -> Vec<&'static str> {
     EXCEPTION_COLUMNS.map(Column::heading).into_iter().chain(extras).collect()
 }
 
-/// If a column heading contains one of these substrings, the author of the table probably expects
-/// the column to change a grade.
-const GRADE_KEYWORDS: [&str; 9] =
-    ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
-
 impl Exceptions {
     /// Reads the table of exceptions in `file`. `due` is the deadline of the class, which is needed
     /// to resolve relative extensions such as `+2 days`.
@@ -86,9 +79,7 @@ impl Exceptions {
         let file_name = file.display();
         let result =
             result.with_context(|| format!("cannot read the exceptions file `{file_name}`"));
-        let mut exceptions = result.map_err(Error::input)?;
-        exceptions.remarks.iter_mut().for_each(|remark| *remark = format!("{file_name}: {remark}"));
-        Ok(Self { file: file.to_owned(), ..exceptions })
+        Ok(Self { file: file.to_owned(), ..result.map_err(Error::input)? })
     }
 
     fn from_table(
@@ -111,8 +102,7 @@ impl Exceptions {
         let extra_grace_days = table.extra_grace_days();
         let hand_graded = table.hand_graded();
         let used_columns = [submitted, due, points, bonus, extra_grace_days, hand_graded, reason];
-        let mut remarks = table.remarks.clone();
-        remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);
+        reject_unused_columns(table, &used_columns)?;
         let standard = standard_headings().join("`, `");
         ensure!(
             used_columns[..6].iter().any(Option::is_some),
@@ -124,30 +114,24 @@ impl Exceptions {
         let times = column::times_near(&cells(submitted), calendar, Meaning::Submitted, class_due)?;
         let times = times.into_iter().zip(column::deadlines(&cells(due), calendar, class_due)?);
         let parse_line = |(row, (submitted, due)): (&Row, _)| {
-            let (points_cell, bonus_cell) = (
-                parse_points(located_cell(table, row, points), " (0 or more)")?,
-                parse_points(located_cell(table, row, bonus), "")?,
+            let number = |index| parse_points(located_cell(table, row, index), table.is_workbook);
+            ensure!(
+                !located_cell(table, row, points).1.trim_start_matches('\'').starts_with('+'),
+                "line {}: the column `points` sets the whole grade. To add points, put the number \
+                 in the column `bonus`",
+                row.line
             );
-            let (points, bonus) = match (points_cell, bonus_cell) {
-                (Some((_, true)), Some(_)) => {
-                    bail!(
-                        "line {} gives two bonuses, because points that start with `+` are also a \
-                         bonus. Keep only the value in the column `bonus`",
-                        row.line
-                    )
-                }
-                (Some((..0.0, _)), _) => bail!(
-                    "line {}: the number of points must be 0 or more. To subtract points, put a \
-                     negative number in the column `bonus`",
-                    row.line
-                ),
-                (Some((bonus, true)), None) => (None, Some(bonus)),
-                _ => (points_cell.map(|parsed| parsed.0), bonus_cell.map(|parsed| parsed.0)),
-            };
+            let (points, bonus) = (number(points)?, number(bonus)?);
             let extras = Extras {
                 grace_days: parse_days(located_cell(table, row, extra_grace_days))?,
-                hand_graded: parse_hand_graded(located_cell(table, row, hand_graded))?,
+                hand_graded: number(hand_graded)?,
             };
+            ensure!(
+                points.into_iter().chain(extras.hand_graded).all(|points| points >= 0.0),
+                "line {}: the number of points must be 0 or more. To subtract points, put a \
+                 negative number in the column `bonus`",
+                row.line
+            );
             ensure!(
                 points.is_none() || extras.hand_graded.is_none(),
                 "line {} has both `points` and `{}`, but `points` sets the whole grade. Include \
@@ -170,7 +154,7 @@ impl Exceptions {
         };
         let lines = table.rows.iter().zip(times).map(parse_line).collect::<anyhow::Result<_>>()?;
         let has_hand_graded_column = hand_graded.is_some();
-        Ok(Self { file: PathBuf::new(), lines, has_hand_graded_column, remarks })
+        Ok(Self { file: PathBuf::new(), lines, has_hand_graded_column })
     }
 
     /// Matches each line of the table with the students in `members`. Returns the exceptions and
@@ -359,42 +343,24 @@ impl<'a> StudentIndex<'a> {
     }
 }
 
-/// Returns a warning that lists the columns that are ignored, or `None` if there are none.
-///
-/// # Errors
-/// Fails if an ignored column looks as if it should change a grade.
-fn check_unused_columns(
-    table: &Table,
-    used_columns: &[Option<usize>],
-    is_summary: bool,
-) -> anyhow::Result<Option<String>> {
-    let identifying: Vec<usize> = table.identifying().collect();
-    let is_unused =
-        |index: &usize| !used_columns.contains(&Some(*index)) && !identifying.contains(index);
-    let is_filled =
-        |index: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*index]));
-    let standard = standard_headings();
-    let mut names = Vec::new();
-    for index in (0..table.headings.len()).filter(is_unused) {
-        let (heading, lower) = (&table.headings[index], table.headings[index].to_lowercase());
-        let may_affect_grade = GRADE_KEYWORDS.iter().any(|part| lower.contains(part))
-            || column::is_hand_graded(heading)
-            || standard
-                .iter()
-                .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
-        // A table may have two columns with the same meaning: one with the standard heading, and
-        // one with a synonym. Ignoring the column with the synonym is then not an error.
-        let is_synonym =
-            Column::from_heading(heading).is_some_and(|column| table.exactly(column).is_some());
-        ensure!(
-            !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
-            "the column `{heading}` seems meant to change grades, but would be ignored. Rename the \
-             column to one of `{}`, or remove it",
-            standard.join("`, `")
-        );
-        names.push(format!("`{heading}`"));
-    }
-    Ok((!names.is_empty()).then(|| format!("these columns are ignored: {}", names.join(", "))))
+/// Fails if a column has values that would be ignored, unless its heading marks them as notes.
+fn reject_unused_columns(table: &Table, used_columns: &[Option<usize>]) -> anyhow::Result<()> {
+    let is_lost = |index: &usize| {
+        !used_columns.contains(&Some(*index))
+            && table.identifying().all(|other| other != *index)
+            && !table.headings[*index].to_lowercase().starts_with("note")
+            && table.rows.iter().any(|row| !column::is_blank(&row.cells[*index]))
+    };
+    let lost = (0..table.headings.len()).filter(is_lost).map(|index| &*table.headings[index]);
+    let lost: Vec<&str> = lost.collect();
+    ensure!(
+        lost.is_empty(),
+        "these columns would be ignored: `{}`. Use the headings `{}` and `reason`, each only \
+         once. For your own notes, use a heading such as `note: room`",
+        lost.join("`, `"),
+        standard_headings().join("`, `")
+    );
+    Ok(())
 }
 
 /// Returns the location of a cell, for error messages, and the text of the cell. The cell is in
@@ -404,33 +370,26 @@ fn located_cell<'a>(table: &Table, row: &'a Row, index: Option<usize>) -> (Strin
     index.map_or((String::new(), ""), |index| (location(index), &row.cells[index]))
 }
 
-/// Parses the points in a cell, and also returns whether the number has a plus sign. Returns `None`
-/// for a blank cell. `range` describes the allowed values in the error message.
+/// Parses the points in a cell, which may have a sign. Returns `None` for a blank cell.
 fn parse_points(
     (location, text): (String, &str),
-    range: &str,
-) -> anyhow::Result<Option<(f64, bool)>> {
+    is_workbook: bool,
+) -> anyhow::Result<Option<f64>> {
     if column::is_blank(text) {
         return Ok(None);
     }
     let signed = text.trim_start_matches('\'');
     let digits = signed.trim_prefix(['+', '-', '\u{2212}']);
     let points = digits.trim_start().parse();
-    let points = points
-        .map_err(|_| anyhow!("{location}: expected a number of points{range}, but found {text:?}"));
-    let Points(points) = points?;
-    let is_negative = signed.starts_with(['-', '\u{2212}']);
-    Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
-}
-
-fn parse_hand_graded((location, text): (String, &str)) -> anyhow::Result<Option<f64>> {
-    let points = parse_points((location.clone(), text), " (0 or more)")?.map(|(points, _)| points);
+    let Points(points) = points
+        .map_err(|_| anyhow!("{location}: expected a number of points, but found {text:?}"))?;
+    // A workbook stores 85 % as 0.85, and the library that reads it does not report the format.
     ensure!(
-        points.is_none_or(|points| points >= 0.0),
-        "{location}: the number of points must be 0 or more. To subtract points, put a negative \
-         number in the column `bonus`"
+        !(is_workbook && points > 0.0 && points < 1.0),
+        "{location}: the cell stores {text}, so it may be a percentage. Enter points instead. If \
+         you mean {text} points, save the table as a CSV file"
     );
-    Ok(points)
+    Ok(Some(if signed.starts_with(['-', '\u{2212}']) { -points } else { points }))
 }
 
 /// Parses a whole number of days, such as `2`, `+2 days` or a spreadsheet's `2.0`. Returns `None`
@@ -527,7 +486,7 @@ mod tests {
             ("extra grace", "-", Ok(None)),
             ("extra-grace-days", "-1", Err("expected a whole number of days")),
             ("extra-grace-days", "1.5", Err("expected a whole number of days")),
-            ("grace days", "2", Err("`extra-grace-days`, or remove it")),
+            ("grace days", "2", Err("these columns would be ignored: `grace days`")),
         ] {
             let lines = [vec!["ann".to_owned(), cell.to_owned()]].into_iter();
             let table = Table::from_lines(&["id".into(), heading.into()], lines).expect("a table");

@@ -1,85 +1,203 @@
-//! Adds the students' groups to a student list that does not contain them. The groups come from
-//! Canvas's roster of a group set, or from the list of the previous invocation.
+//! Adds the students' teams to a student list. The teams come from the teams file (`--groups`), or
+//! from the list of the previous invocation.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use class_ledger::doubt::Doubt;
-use reports::class::{List as StoredList, Question, Topic};
-use reports::remarks;
+use reports::class::{List as StoredList, Platform, Topic};
 
-use crate::answers::{Answers, answer, confirmation};
+use crate::answers::{Answers, confirmation, id_of};
 use crate::list::{List, group_name, is_id_heading};
-use crate::lookup::{key, letters_key};
+use crate::lookup::{Name, NameIndex, key, letters_key, mailbox, participant_number};
 use crate::member::Member;
+use crate::roster::MAX_TEAM_SIZE;
 use crate::table::Table;
 use crate::table::column::Column;
 use crate::{Error, Result, names};
 
-/// The answer that confirms that the class has no groups.
-const NO_GROUPS: &str = "no-groups";
-
-/// Replaces the groups in `list` with the groups in the roster `file`.
-pub fn apply_roster(file: &Path, list: &mut List) -> Result<()> {
-    let result = Table::read(file).and_then(|roster| copy_roster(&roster, &mut list.table));
-    let context = || format!("cannot use the roster of groups `{}`", file.display());
+/// Gives the students of `list` the teams in `file`.
+///
+/// A line that matches no student may contain a typo, and is rejected. If the file `was_accepted`
+/// by an earlier invocation, such a line belongs to a student who has left, and is skipped.
+pub fn apply_file(file: &Path, was_accepted: bool, list: &mut List) -> Result<()> {
+    let result = Table::read(file)
+        .and_then(|source| read_teams(&source, was_accepted, &list.table))
+        .and_then(|teams| replace_teams(list, teams));
+    let context = || format!("cannot use the teams file `{}`", file.display());
     result.with_context(context).map_err(Error::input)
 }
 
-fn copy_roster(roster: &Table, list: &mut Table) -> anyhow::Result<()> {
+/// Returns the team that `source` gives to each row of `list`, or an empty string for no team.
+fn read_teams(source: &Table, was_accepted: bool, list: &Table) -> anyhow::Result<Vec<String>> {
     ensure!(
-        !roster.groups(names::plain).is_empty(),
-        "no student in the file has a group in a column `group_name`. In Canvas, open the group \
-         set under People, and download its roster after the groups are formed"
+        source.groups(letters_key).values().any(|members| members.len() > 1),
+        "no two students have the same team. Write one line for each member, with the name of the \
+         team in a column `team`"
     );
-    let groups = look_up_groups(roster, list);
-    let students = list.rows.iter().zip(&groups);
-    let missing = students.filter(|(_, group)| group.is_none());
-    let missing: Vec<String> = missing
-        .map(|(row, _)| list.name(row).unwrap_or_else(|| format!("line {}", row.line)))
-        .collect();
+    if let Some([name, other]) = misspelt_team(source).filter(|_| !was_accepted) {
+        bail!(
+            "the team `{name}` has only one member, and may be a typo for `{other}`. Correct the \
+             name, or delete the line if the student works alone"
+        );
+    }
+    let students = find_students(source, list);
+    let found: BTreeSet<&usize> = students.iter().flatten().collect();
     ensure!(
-        missing.len() < list.rows.len(),
-        "the file contains none of the students in the student list. Check that both files are \
-         from the same course"
+        !found.is_empty(),
+        "the file contains none of the students in the student list. Identify the students as the \
+         list does, for example by e-mail address. Do not use numbers that differ for each \
+         assignment"
     );
-    let groups: Vec<String> = groups.into_iter().map(Option::unwrap_or_default).collect();
-    let mut cells = list.rows.iter().map(|row| list.cell(row, Column::Group)).zip(&groups);
-    if cells.any(|(listed, group)| listed.is_some_and(|listed| listed != group)) {
-        let remark = "the groups in this list are ignored, because `--groups` specifies others";
-        list.remarks.push(remark.to_owned());
+    let may_have_typo = !was_accepted && found.len() < list.rows.len();
+    let mut teams = vec![String::new(); list.rows.len()];
+    for (row, students) in source.rows.iter().zip(&students) {
+        let Some(team) = source.cell(row, Column::Group) else { continue };
+        let mut cells = source.identifying().map(|column| &row.cells[column]);
+        let student = cells.find(|cell| !cell.is_empty()).map_or_default(|cell| names::plain(cell));
+        let line = format!("line {} (`{student}`)", row.line);
+        match students[..] {
+            [] if may_have_typo => bail!(
+                "{line} matches nobody on the student list, so a partner could lose the team's \
+                 grade. Correct the line, or delete it if the student has left the course"
+            ),
+            [] => {}
+            [index] if ["", team].contains(&&*teams[index]) => team.clone_into(&mut teams[index]),
+            [_] => bail!("{line} puts the student into a second team. Keep only one of the lines"),
+            _ => bail!("{line} matches several students. Use the student's e-mail address or ID"),
+        }
     }
-    if let Some(names) = remarks::listed(&missing.iter().map(String::as_str).collect::<Vec<_>>()) {
-        list.remarks.push(format!(
-            "these students are not in the roster of groups, so they have no group: {names}"
-        ));
+    Ok(teams)
+}
+
+/// Returns a team with one member, and another team whose name is at most one typo away. A
+/// different number or last letter, as in `Team A` and `Team B`, is not a typo.
+fn misspelt_team(source: &Table) -> Option<[String; 2]> {
+    let teams = source.groups(names::plain);
+    let label = |key: &str| (key.replace(char::is_alphabetic, ""), key.chars().last());
+    teams.iter().filter(|(_, members)| members.len() == 1).find_map(|(name, _)| {
+        let key = letters_key(name);
+        let other = teams.keys().filter(|other| *other != name).find(|other| {
+            let other_key = letters_key(other);
+            label(&key) == label(&other_key) && strsim::osa_distance(&key, &other_key) <= 1
+        });
+        Some([name.clone(), other?.clone()])
+    })
+}
+
+/// Stores `teams` in `list`. Fails if the list has different teams of its own.
+fn replace_teams(list: &mut List, teams: Vec<String>) -> anyhow::Result<()> {
+    let members = |table: &Table| -> BTreeSet<Vec<usize>> {
+        let groups = table.groups(letters_key).into_values();
+        groups.filter(|members| (2..=MAX_TEAM_SIZE).contains(&members.len())).collect()
+    };
+    let mut table = list.table.clone();
+    table.set_teams(teams);
+    let listed = members(&list.table);
+    let has_own_teams = list.is_group_assignment() || !(list.is_stored() || listed.is_empty());
+    ensure!(
+        !has_own_teams || listed == members(&table),
+        "the student list `{}` has different teams. Remove the list's column for teams, or pass \
+         `--groups none` to use that column",
+        list.file.display()
+    );
+    if !list.is_group_assignment() {
+        list.table = table;
     }
-    list.set_groups(Column::Group.heading(), groups);
     Ok(())
 }
 
-/// Returns the group that `source` has for each row of `list`, or `None` if `source` lacks the
-/// student. The tables are joined on the two columns of IDs that have the most values in common.
-fn look_up_groups(source: &Table, list: &Table) -> Vec<Option<String>> {
-    let mut best = ((false, 0), vec![None; list.rows.len()]);
-    for source_column in source.identifying() {
-        let group_of = |row| source.cell(row, Column::Group).unwrap_or_default();
-        let mut by_id: BTreeMap<String, &str> =
-            source.rows.iter().map(|row| (key(&row.cells[source_column]), group_of(row))).collect();
-        by_id.remove("");
-        for column in list.identifying() {
-            let found = list.rows.iter().map(|row| by_id.get(&key(&row.cells[column])));
-            let groups: Vec<_> = found.map(|group| group.map(|name| (*name).to_owned())).collect();
-            let count = groups.iter().flatten().count();
-            // Use names only as a last resort, because two students may have the same name.
-            let quality = (count > 0 && is_id_heading(&list.headings[column]), count);
-            if quality > best.0 {
-                best = (quality, groups);
-            }
+/// Returns, for each row of `source`, the rows of `list` that may be the same student.
+///
+/// Each identifying column of `source` is joined with each such column of `list`. A row uses the
+/// best join that finds exactly one student. IDs are better than names, which two students may
+/// share. Moodle's participant numbers come last, because they differ for each assignment.
+/// Among joins of one kind, the join that finds the most students is best.
+fn find_students(source: &Table, list: &Table) -> Vec<Vec<usize>> {
+    let id: fn(&str) -> Name = |cell| {
+        let number = cell.starts_with("Participant ").then(|| participant_number(cell));
+        Name::new(cell, vec![key(cell), mailbox(cell), number.unwrap_or_default()])
+    };
+    let mut joins = Vec::new();
+    for (has_ids, listed) in identifying_cells(list) {
+        let is_lasting = !listed.iter().any(|cell| cell.starts_with("Participant "));
+        let to_name = if has_ids { id } else { Name::from_person };
+        let index = NameIndex::from_names(listed.iter().map(|cell| to_name(cell)));
+        for (_, cells) in identifying_cells(source) {
+            let found = cells.iter().map(|cell| index.find(&[to_name(cell)]));
+            let found = found.map(|found| found.map_or_default(|found| found.positions));
+            let found: Vec<BTreeSet<usize>> = found.collect();
+            let count = found.iter().filter(|students| !students.is_empty()).count();
+            joins.push((Reverse((is_lasting, has_ids, count)), found));
         }
     }
-    best.1
+    joins.sort_by_key(|(quality, _)| *quality);
+    let best = |row: usize| {
+        let results = joins.iter().map(|(_, found)| &found[row]).filter(|found| !found.is_empty());
+        results.min_by_key(|found| found.len()).into_iter().flatten().copied().collect()
+    };
+    (0..source.rows.len()).map(best).collect()
+}
+
+/// Returns the cells of each column of IDs in `table`, and then the students' names. The flag is
+/// true for IDs.
+fn identifying_cells(table: &Table) -> Vec<(bool, Vec<String>)> {
+    let cells = |column: usize| table.rows.iter().map(|row| row.cells[column].clone()).collect();
+    let ids = table.identifying().filter(|column| is_id_heading(&table.headings[*column]));
+    let names = table.rows.iter().map(|row| table.name(row).unwrap_or_default()).collect();
+    ids.map(|column| (true, cells(column))).chain([(false, names)]).collect()
+}
+
+/// Returns the team that the `other` student list gives to each row of `list`. Returns `None` if
+/// `other` has no teams.
+pub fn teams_in(other: &StoredList, list: &Table) -> Option<Vec<String>> {
+    let lines = other.lines.iter().map(|line| line.cells.clone());
+    let other = Table::from_lines(&other.headings, lines).ok()?;
+    let groups = other.groups(names::plain);
+    let team_by_row: BTreeMap<usize, &String> =
+        groups.iter().flat_map(|(name, rows)| rows.iter().map(move |row| (*row, name))).collect();
+    let team = |rows: Vec<usize>| match rows[..] {
+        [row] => team_by_row.get(&row).map_or_default(|name| (*name).clone()),
+        _ => String::new(),
+    };
+    (!groups.is_empty()).then(|| find_students(list, &other).into_iter().map(team).collect())
+}
+
+/// Returns whether the instructor has answered an earlier release that the class has no teams.
+pub fn were_denied(answers: &Answers) -> bool {
+    answers.choice_for_former_id(&id_of(&["lost groups"])) == Some("no-groups")
+}
+
+/// Asks whether the teams were forgotten, for a class without teams. `teams` are the teams that the
+/// listed `members` had in the grades folder `other_lab`. The question holds the students who have
+/// no upload, although a partner from that lab has one. `is_confirmed` answers the question.
+pub fn ask_about_forgotten_teams(
+    members: &mut [Member],
+    teams: &[String],
+    other_lab: &str,
+    is_confirmed: bool,
+    answers: &Answers,
+) {
+    let text = format!(
+        "These students have no upload, but their partners from `{other_lab}` have one. This lab \
+         has no teams. Did each student work alone? If not, pass the teams with `--groups`."
+    );
+    let meaning = "yes, these students submitted nothing";
+    let question = confirmation(Topic::Class, &["no teams"], &text, "work-alone", meaning);
+    if is_confirmed {
+        return answers.accept(&question);
+    }
+    let uploaders = members.iter().zip(teams).filter(|(member, _)| !member.accounts.is_empty());
+    let with_upload: BTreeSet<&String> = uploaders.map(|(_, team)| team).collect();
+    for (member, team) in members.iter_mut().zip(teams) {
+        let is_small = teams.iter().filter(|other| *other == team).count() <= MAX_TEAM_SIZE;
+        if member.accounts.is_empty() && !team.is_empty() && is_small && with_upload.contains(team)
+        {
+            answers.choice_or_add_to_open(question.clone(), &mut member.questions);
+        }
+    }
 }
 
 /// Returns whether the upload of `member` has the name of the student's group.
@@ -93,7 +211,9 @@ pub(crate) fn has_group_upload(member: &Member) -> bool {
 /// has a different name.
 pub fn contradiction(members: &[Member]) -> Option<Doubt> {
     let (mut has_group_uploads, mut contradictions) = (false, Vec::new());
-    for member in members.iter().filter(|member| member.is_author && member.listed_as.is_some()) {
+    let on_canvas =
+        members.iter().filter(|member| member.handed_in.platform == Some(Platform::Canvas));
+    for member in on_canvas.filter(|member| member.is_author && member.listed_as.is_some()) {
         let Some(origin) = &member.handed_in.origin else { continue };
         let group = group_name(&member.columns).filter(|_| !origin.owner.is_empty());
         let Some(group) = group else { continue };
@@ -113,44 +233,4 @@ pub fn contradiction(members: &[Member]) -> Option<Doubt> {
     let facts = contradictions.iter().flat_map(|(id, owner, group)| [id, owner, group.as_str()]);
     let facts: Vec<&str> = ["roster"].into_iter().chain(facts).collect();
     Some(Doubt::new(Topic::Class, &facts, &text).with_accept("use-roster", "yes, use the roster"))
-}
-
-/// The result of [`restore`], if the previous student list had groups but the current list has
-/// none.
-#[derive(Debug)]
-pub enum LostGroups {
-    /// The groups of the previous list apply. Contains the question about these groups, unless the
-    /// instructor has answered it.
-    Kept(Option<Question>),
-    /// The instructor has confirmed that the class has no groups.
-    Dropped,
-}
-
-/// Copies the groups of the `previous` student list to `list`, if `list` has no groups. This is
-/// needed if the instructor added the groups by hand, and has downloaded the list again. Copies
-/// nothing if the instructor has answered that the students worked alone.
-pub fn restore(previous: &StoredList, list: &mut List, answers: &Answers) -> Option<LostGroups> {
-    let lines = previous.lines.iter().map(|line| line.cells.clone());
-    let previous = Table::from_lines(&previous.headings, lines).ok()?;
-    let heading = &previous.headings[previous.first(Column::Group)?];
-    let group_names: Vec<String> = previous.groups(names::plain).into_keys().collect();
-    if group_names.is_empty() || !list.table.groups(names::plain).is_empty() {
-        return None;
-    }
-    let text = format!(
-        "The student list `{}` has no groups, but the previous list had groups in its column \
-         `{heading}`. Should those groups still apply? To change the groups, add that column to \
-         the list again, or pass Canvas's roster of groups with `--groups`.",
-        list.file.display()
-    );
-    let meaning = "yes, keep the groups of the previous list";
-    let mut question = confirmation(Topic::Class, &["lost groups"], &text, "keep-groups", meaning);
-    question.answers.insert(0, answer(NO_GROUPS, "no, each student worked alone"));
-    let choice = answers.choice(&question);
-    if choice.as_deref() == Some(NO_GROUPS) {
-        return Some(LostGroups::Dropped);
-    }
-    let groups = look_up_groups(&previous, &list.table);
-    list.table.set_groups(heading, groups.into_iter().map(Option::unwrap_or_default).collect());
-    Some(LostGroups::Kept(choice.is_none().then_some(question)))
 }

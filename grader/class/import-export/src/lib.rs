@@ -19,7 +19,7 @@
 //! | [`download`] | splits a platform's download into uploads |
 //! | [`answers`], [`facts`] | stores the instructor's answers, stated times and past exports |
 //! | [`list`], [`member`] | the student list, and the data about one student |
-//! | [`groups`], [`late_report`] | adds groups and submission times from Canvas's other files |
+//! | [`groups`], [`late_report`] | adds teams and submission times from other files |
 //! | [`exceptions`] | reads the table of exceptions for individual students |
 //! | [`roster`] | matches uploads with students |
 //! | [`export`] | writes grades and feedback for a platform |

@@ -2,7 +2,7 @@
 //! wrote.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Display};
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use protocol::harmless;
@@ -16,28 +16,6 @@ use crate::{Error, Result, names, platforms, stored_keys};
 use class_late_work::time::{Calendar, Meaning};
 use class_ledger::policy::Listing;
 use jiff::ZonedDateTime;
-
-/// The data in the student list that was used to match students with their uploads.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum MatchedBy {
-    /// The column with this heading.
-    Column(String),
-    /// The column with this heading, together with the student's name.
-    ColumnAndName(String),
-    Name,
-    Group,
-}
-
-impl Display for MatchedBy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Column(heading) => write!(f, "`{heading}`"),
-            Self::ColumnAndName(heading) => write!(f, "`{heading}` and name"),
-            Self::Name => f.write_str("name"),
-            Self::Group => f.write_str("group"),
-        }
-    }
-}
 
 /// A parsed student list.
 #[derive(Debug)]
@@ -57,8 +35,9 @@ impl List {
         if list.table.rows.is_empty() {
             return Err(list.input_error("the file contains no students or submissions"));
         }
+        list.reject_misspelt_headings()?;
         if !list.has_paths() {
-            list.drop_repeated_students();
+            list.drop_repeated_students()?;
             list.drop_test_accounts();
         }
         Ok(list)
@@ -89,26 +68,61 @@ impl List {
         Error::input(format!("cannot use the student list `{}`: {reason:#}", self.file.display()))
     }
 
+    /// Returns whether the list was stored by an earlier invocation, and not passed to this one.
+    pub fn is_stored(&self) -> bool {
+        self.file.ends_with(class::FILE)
+    }
+
+    /// Returns whether the list is Moodle's worksheet for a group assignment.
+    pub fn is_group_assignment(&self) -> bool {
+        ["Identifier", "Group"].iter().all(|name| self.table.headings.contains(&(*name).to_owned()))
+    }
+
+    /// Fails if an unknown heading is one typo away from a heading that changes grades.
+    fn reject_misspelt_headings(&self) -> Result<()> {
+        for heading in
+            self.table.headings.iter().filter(|name| Column::from_heading(name).is_none())
+        {
+            let is_similar =
+                |known: &&str| strsim::damerau_levenshtein(known, &heading.to_lowercase()) == 1;
+            if let Some(known) =
+                ["team", "extension", "deadline", "submitted"].into_iter().find(is_similar)
+            {
+                return Err(self.input_error(format!(
+                    "the column `{heading}` would be ignored. Rename it to `{known}`, or remove it"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// Removes rows that repeat a student, because a student in two sections is listed twice. Rows
     /// without any ID are all retained, because two students may have the same name.
-    fn drop_repeated_students(&mut self) {
-        let table = &mut self.table;
+    fn drop_repeated_students(&mut self) -> Result<()> {
+        let table = &self.table;
         let is_id = |index: &usize| is_id_heading(&table.headings[*index]);
-        let id_columns: Vec<usize> = table.identifying().filter(is_id).collect();
-        let (mut seen_keys, mut remarks) = (BTreeSet::new(), Vec::new());
-        table.rows.retain(|row| {
-            let keys: Vec<String> =
-                id_columns.iter().map(|index| names::plain(&row.cells[*index])).collect();
-            let is_new = keys.iter().all(String::is_empty) || seen_keys.insert(keys);
-            if !is_new {
-                remarks.push(format!(
-                    "line {} is ignored, because an earlier line lists the same student",
-                    row.line
-                ));
+        let mut first_rows = BTreeMap::new();
+        let mut repeated = BTreeSet::new();
+        for row in &table.rows {
+            let ids =
+                table.identifying().filter(is_id).map(|index| names::plain(&row.cells[index]));
+            let ids: Vec<String> = ids.collect();
+            if ids.iter().all(String::is_empty) {
+                continue;
             }
-            is_new
-        });
-        table.remarks.extend(remarks);
+            let first = *first_rows.entry(ids).or_insert(row);
+            let differs = |column| table.cell(first, column) != table.cell(row, column);
+            if [Column::Group, Column::Submitted, Column::Due].into_iter().any(differs) {
+                return Err(self.input_error(format!(
+                    "lines {} and {} give one student different teams or times. Keep only one of \
+                     the lines",
+                    first.line, row.line
+                )));
+            }
+            repeated.extend((first.line != row.line).then_some(row.line));
+        }
+        self.table.rows.retain(|row| !repeated.contains(&row.line));
+        Ok(())
     }
 
     /// Removes the test account that the course staff uses, if the student list comes from a
@@ -122,17 +136,9 @@ impl List {
         else {
             return;
         };
-        let is_test = |row: &&Row| {
-            platform
-                .test_accounts
-                .contains(&&*letters_key(&self.table.name(row).unwrap_or_default()))
-        };
-        let lines: Vec<u64> = self.table.rows.iter().filter(is_test).map(|row| row.line).collect();
-        self.table.rows.retain(|row| !lines.contains(&row.line));
-        let remark = |line| {
-            format!("line {line} is ignored, because it lists the course platform's test account")
-        };
-        self.table.remarks.extend(lines.iter().map(remark));
+        let is_test = |name: String| platform.test_accounts.contains(&&*letters_key(&name));
+        let rows = std::mem::take(&mut self.table.rows).into_iter();
+        self.table.rows = rows.filter(|row| !self.table.name(row).is_some_and(is_test)).collect();
     }
 
     /// Returns `true` if the student list specifies the path of each submission.
@@ -166,19 +172,15 @@ impl List {
 
     /// Returns an ID for the student in `row`. This ID is used if no upload provides one.
     ///
-    /// `matched_by` says which column was used to match the other students with their uploads. That
+    /// `id_column` is the column that was used to match the other students with their uploads. That
     /// column is preferred, so that all students have the same type of ID, such as a login.
-    pub(crate) fn student_id(&self, row: &Row, matched_by: Option<&MatchedBy>) -> String {
+    pub(crate) fn student_id(&self, row: &Row, id_column: Option<usize>) -> String {
         let table = &self.table;
-        let is_matched_column = |index: &usize| match matched_by {
-            Some(MatchedBy::Column(heading)) => *heading == table.headings[*index],
-            _ => false,
-        };
-        let matched_columns = table.identifying().filter(is_matched_column);
         let id_columns =
             [Column::Id, Column::Login, Column::Email, Column::Identifier, Column::Number];
-        let indices =
-            matched_columns.chain(id_columns.into_iter().filter_map(|column| table.first(column)));
+        let indices = id_column
+            .into_iter()
+            .chain(id_columns.into_iter().filter_map(|column| table.first(column)));
         let id = indices.map(|index| row.cells[index].clone()).find(|cell| !cell.is_empty());
         let id = id
             .or_else(|| table.name(row))

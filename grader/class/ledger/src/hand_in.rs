@@ -156,6 +156,9 @@ pub struct Work {
     /// The name of the copy of the files that is stored in the grades folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copy: Option<String>,
+    /// Whether there is no package because the upload could not be read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unreadable: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

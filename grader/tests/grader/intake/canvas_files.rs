@@ -40,10 +40,9 @@ fn grader_reads_canvas_files_and_warns_about_likely_mistakes() {
 warning: `penalty = 0.1` under [late] deducts only 0.1 % per day. To deduct 10 %, set `penalty = 10`
 warning: Canvas marks the upload of `503` as late, but the exceptions file says that it was submitted on time, at 2026-11-02 09:00 EST. No late penalty applies. If that is a mistake, correct the column `submitted`
 class: a download from Canvas, with 2 uploads
-list.csv: 3 students, matched to uploads by `ID`; columns that are only copied to the summary: `Section`, `Lab (72)`
-groups.csv: the groups of the students
+list.csv: 3 students, 2 teams from groups.csv
 late.csv: late uploads of 1 student for `Lab`
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
+the deadline is 2026-12-01 23:59 EST, in the zone America/New_York (from the setting `time-zone`)
 each student has 1 grace day for the term. No earlier lab is counted
 the lab's maximum is 10 points. The tests give up to 4, which leaves 6 points to be graded by hand
 

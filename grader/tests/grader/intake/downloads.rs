@@ -39,11 +39,9 @@ fn grader_reads_partners_and_submission_times_from_a_gradescope_export() {
     assert_data_eq!(
         run_for_overview(&dir, "class class.zip --list roster.csv", 124),
         str![[r#"
-warning: these files or folders in `class.zip` are ignored: submission_2 (an earlier attempt)
-warning: these students have an upload, but are not in the list `roster.csv`: cy@example.edu (cy Lee), dee@example.edu (dee Lee). Their uploads are graded anyway. If the students enrolled recently, download the list again
 class.zip: a download from Gradescope, with 3 uploads
-roster.csv: 3 students, matched to uploads by `Email`; columns that are only copied to the summary: `Role`
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
+roster.csv: 3 students
+the deadline is 2026-12-01 23:59 EST, in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
@@ -127,14 +125,7 @@ fn grader_accepts_a_mix_of_archives_folders_and_source_files() {
             file("starter/src/way.rs", way.replace("half", "bad")),
         ],
     );
-    assert_data_eq!(
-        run_for_overview(&dir, "class class --starter starter --html", 124),
-        str![[r#"
-warning: these files or folders in `class` are ignored: README.txt, __MACOSX, labs (a copy of the grader's own source code)
-class: 5 archives; 7 folders
-
-"#]]
-    );
+    assert_data_eq!(run_for_overview(&dir, "class class --starter starter --html", 124), str![""]);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"

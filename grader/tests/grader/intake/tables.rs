@@ -60,9 +60,8 @@ fn grader_reads_student_spreadsheets_and_reports_invalid_cells() {
     assert_data_eq!(
         run_for_overview(&dir, command, 0),
         str![[r#"
-warning: list.xlsx: ignored line 1, because no student is listed there
-list.xlsx: 3 students, matched to uploads by `NetID`; times are read from `Submission Time`
-the deadline is 2026-12-01 23:59 JST. Times without a time zone are read in the zone Asia/Tokyo (the time zone that was used when the class was first graded)
+list.xlsx: 3 students
+the deadline is 2026-12-01 23:59 JST, in the zone Asia/Tokyo (the time zone that was used when the class was first graded)
 
 "#]]
     );
@@ -100,19 +99,23 @@ cy||0.0|nothing was submitted
         str![[r#"
 error: cannot read the exceptions file `ex.csv`: line 2, `due`, "12/2/2026": the date could mean 2026-12-02 or 2026-02-12. Write the date as YYYY-MM-DD, or set `date-order` to "month-first" or "day-first" in the `[late]` table of `grader.toml`
 error: cannot read the exceptions file `ex.csv`: line 3, `due`: the order of day and month in "13/12/2026" conflicts with an earlier date in the column or with the setting `date-order`. Write dates in the form `2026-03-01`
-error: cannot read the exceptions file `ex.csv`: the column `Extra days` seems meant to change grades, but would be ignored. Rename the column to one of `submitted`, `due`, `points`, `bonus`, `hand-graded`, `extra-grace-days`, or remove it
-error: cannot read the exceptions file `ex.csv`: line 2, `points`: expected a number of points (0 or more), but found "85%"
+error: cannot read the exceptions file `ex.csv`: these columns would be ignored: `Extra days`. Use the headings `submitted`, `due`, `points`, `bonus`, `hand-graded`, `extra-grace-days` and `reason`, each only once. For your own notes, use a heading such as `note: room`
+error: cannot read the exceptions file `ex.csv`: line 2, `points`: expected a number of points, but found "85%"
 error: cannot read the exceptions file `ex.csv`: line 2: the number of points must be 0 or more. To subtract points, put a negative number in the column `bonus`
 error: cannot apply the exception for `bo`: no student or submission in the class has this ID or name. Use an ID from the column `id` of summary.csv
 error: cannot read the exceptions file `ex.csv`: line 3 is a second exception for `018`. Use only one line for each student
 
 "#]]
     );
-    let accepted = "SID;Due Date;Points;Room\n0017;25/12/2026;+0,5;\n18;2/12/2026;;4\n19;;5;\n";
+    let percentage = excel_workbook(&[["login", "points", "reason"], ["bob", "0.85", ""]]);
+    write_files(&dir, &[file("ex.xlsx", percentage)]);
+    let refused = run_for_output(&dir, &format!("{command} --exceptions ex.xlsx"), 2);
+    assert!(refused.contains("the cell stores 0.85, so it may be a percentage"), "{refused}");
+    let accepted =
+        "SID;Due Date;Points;Bonus;Note: room\n0017;25/12/2026;;+0,5;\n18;2/12/2026;;;4\n19;;5;;\n";
     assert_data_eq!(
         with(accepted, 0),
         str![[r#"
-warning: ex.csv: these columns are ignored: `Room`
 warning: the exception for student `cy` gives 5 points, but the maximum score is 4. Check the student's line in the exceptions file
 
 "#]]

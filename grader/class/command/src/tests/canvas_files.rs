@@ -105,14 +105,14 @@ fn wrong_canvas_files_are_rejected_with_the_remedy() {
     let course = course_with_two_late_uploads();
     course.write_late_report(&[(102, "Lab 3", DUE, "Sep 19, 2026")]);
     course.write("missing.csv", "Student Name,Student ID,Assignment Name, Due Date\nAda,101,L,\n");
-    course.write("other.csv", "name,canvas_user_id,group_name\nZed,7,Pair 1\n");
+    course.write("other.csv", "name,canvas_user_id,group_name\nZed,7,Pair 1\nYan,8,Pair 1\n");
     course.write_roster(&["", "", ""]);
     for (args, expected) in [
         ("--late-report @/late.csv", "without a time of day"),
         ("--late-report @/missing.csv", "no column `Submitted Date`"),
         ("--exceptions @/late.csv", "Pass it with `--late-report`"),
         ("--list @/late.csv", "Pass it with `--late-report`"),
-        ("--groups @/groups.csv", "after the groups are formed"),
+        ("--groups @/groups.csv", "no two students have the same team"),
         ("--groups @/other.csv", "none of the students"),
     ] {
         assert_contains(&course.error(&format!("@/subs {args}")), expected);
@@ -160,22 +160,6 @@ fn graded_course_with_personal_uploads() -> CanvasCourse {
     course.download("subs", &[("abaraada_101_1001", 2), ("chenchloe_103_1002", 1)]);
     assert_eq!(course.grade("@/subs").exported(), "101=80 102=80 103=40 104=40 105=0");
     course
-}
-
-#[test]
-fn list_that_lost_its_group_column_raises_one_question_that_names_the_column() {
-    for (name, expected) in [
-        ("keep-groups", "101=80 102=80 103=40 104=40 105=0"),
-        ("no-groups", "101=80 102=0 103=40 104=0 105=0"),
-    ] {
-        let course = graded_course_with_personal_uploads();
-        course.write_gradebook(80, &[]);
-        course.grade("@/subs");
-        let grading = course.grade("@/subs");
-        assert_contains(&grading.question().text, "its column `group`");
-        course.grade(&format!("@/subs --accept-missing {}", grading.answer(name)));
-        assert_eq!(course.grade("@/subs --accept-missing").exported(), expected, "{name}");
-    }
 }
 
 #[test]

@@ -14,8 +14,8 @@ use crate::unpack::archive::{self, EntryKind, UnpackError};
 use crate::unpack::extract::{Extraction, Usage};
 use crate::unpack::refusal::Refusal;
 use crate::unpack::shared::SharedFiles;
-use crate::unpack::slim;
 use crate::unpack::workspace::{self, Workspace};
+use crate::unpack::{content, slim};
 use crate::{Error, Result, platforms};
 use handin::clutter::is_metadata;
 
@@ -42,18 +42,18 @@ impl DownloadItem {
     pub(crate) fn name(&self) -> String {
         self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
+
+    /// Returns the hash of the item as the student submitted it.
+    pub(crate) fn content_hash(&self) -> String {
+        self.extraction.original_hash.clone().unwrap_or_else(|| content::hash(&self.path))
+    }
 }
 
 /// Returns the files and folders at the top level of `download`, sorted by name. If the download is
 /// an archive, it is unpacked into `workspace`.
 ///
-/// If an archive entry is skipped and is not inside any of the returned items, a message about it
-/// is added to `warnings`.
-pub(crate) fn list(
-    download: &Path,
-    workspace: &Workspace,
-    warnings: &mut Vec<String>,
-) -> Result<Vec<DownloadItem>> {
+/// An item that could not be unpacked, such as a link, is returned with a path that does not exist.
+pub(crate) fn list(download: &Path, workspace: &Workspace) -> Result<Vec<DownloadItem>> {
     let shown = download.display();
     let read_error =
         |error| Error::input(format!("cannot read the class's uploads in `{shown}`: {error}"));
@@ -77,13 +77,21 @@ pub(crate) fn list(
         })?;
         extractions =
             unpacked.map_err(|reason| Error::input(format!("the download `{shown}` {reason}")))?;
-        let ownerless = extractions.remove("").unwrap_or_default();
-        warnings.extend(ownerless.notes().map(|note| format!("{shown}: {note}")));
+        if let Some(note) = extractions.remove("").unwrap_or_default().notes().next() {
+            return Err(Error::input(format!(
+                "cannot unpack all uploads in `{shown}`: {note}. Unpack the download yourself, and \
+                 pass the folder"
+            )));
+        }
         folder = target_folder;
     }
     let entries = walk::list(&folder, Links::Refused).take(MAX_ITEMS + 1);
     let paths = entries.map(|entry| Ok(entry?.path)).collect::<io::Result<BTreeSet<_>>>();
-    let paths = paths.map_err(read_error)?;
+    let mut paths = paths.map_err(read_error)?;
+    let incomplete = extractions.iter().filter(|(_, extraction)| {
+        extraction.refusal.is_some() || extraction.notes().next().is_some()
+    });
+    paths.extend(incomplete.map(|(name, _)| folder.join(name)));
     if paths.len() > MAX_ITEMS {
         return Err(Error::input(format!(
             "`{shown}` contains more than {MAX_ITEMS} top-level files and folders. Split the \
@@ -98,12 +106,7 @@ pub(crate) fn list(
             path,
         }
     };
-    let items: Vec<DownloadItem> = paths.into_iter().map(item).collect();
-    let lost_notes = extractions.values().flat_map(|extraction| {
-        extraction.notes().chain(extraction.refusal.as_ref().map(Refusal::to_string))
-    });
-    warnings.extend(lost_notes.map(|note| format!("{shown}: {note}")));
-    Ok(items)
+    Ok(paths.into_iter().map(item).collect())
 }
 
 /// Unpacks the archive `file`, which contains the uploads of a class, into the folder `to`. The

@@ -20,7 +20,7 @@ use crate::upload::{Attempt, Part, Person, Upload};
 use crate::{Error, Result, lookup, platforms};
 use class_late_work::time::{Calendar, Meaning};
 use handin::clutter::is_metadata;
-use handin::folders::is_made_by_tools;
+use handin::folders::{is_made_by_tools, is_source};
 use items::DownloadItem;
 
 /// All uploads of a class, as downloaded from the course platform.
@@ -30,17 +30,12 @@ pub struct Download {
     pub folder: PathBuf,
     /// The uploads, sorted by the names of their files.
     pub uploads: Vec<Upload>,
-    /// The names of the files and folders that belong to no upload. A reason follows the name if
-    /// the reason is not obvious.
-    pub unused: Vec<String>,
-    /// Warnings for the instructor about problems with the download.
-    pub warnings: Vec<String>,
     /// The name of the course platform, such as Blackboard, if the platform was recognized by a
     /// file name pattern. Empty if no pattern matched. Also empty for platforms that have their own
     /// module in this crate, such as Canvas.
     pub other_platform: String,
-    /// The names of skipped files that are neither source files nor archives. Such a file may still
-    /// belong to a student.
+    /// The names of the files and folders that belong to no upload. Such a file may still belong to
+    /// a student.
     pub(crate) skipped_files: Vec<String>,
 }
 
@@ -65,11 +60,11 @@ impl Download {
         hints: &DownloadHints<'_>,
     ) -> Result<Self> {
         let mut download = Self::default();
-        let mut items = items::list(path, workspace, &mut download.warnings)?;
+        let mut items = items::list(path, workspace)?;
         let folder = items.first().and_then(|item| item.path.parent()).map(Path::to_owned);
         download.folder = folder.or_else(|| path.canonicalize().ok()).unwrap_or_default();
         items.retain(|item| !hints.course_paths.contains(&item.path));
-        let items = download.expand_inner_downloads(items, workspace)?;
+        let items = expand_inner_downloads(items, workspace)?;
         let (indexes, items): (Vec<DownloadItem>, Vec<DownloadItem>) =
             items.into_iter().partition(|item| platforms::is_index_file(&item.name()));
         let names = download.parse_names(&items, hints)?;
@@ -78,7 +73,7 @@ impl Download {
             if let Some(index) = &platform.index_file {
                 let index_items = indexes.iter().filter(|item| item.name() == index.name);
                 let files: Vec<PathBuf> = index_items.map(|item| item.path.clone()).collect();
-                download.unused.extend((index.apply)(&files, &mut download.uploads)?);
+                (index.apply)(&files, &mut download.uploads)?;
             }
             let is_from_platform =
                 |upload: &&mut Upload| upload.handed_in.platform == Some(platform.id);
@@ -86,7 +81,6 @@ impl Download {
                 &mut download.uploads.iter_mut().filter(is_from_platform).collect::<Vec<_>>(),
             );
         }
-        download.warnings.extend(download.advice_on_names());
         Ok(download)
     }
 
@@ -108,59 +102,6 @@ impl Download {
              pattern with `file-names` in the [class] section of grader.toml",
             harmless::line(&first.name.to_string_lossy())
         ))
-    }
-
-    /// Expands nested downloads. If one of the `top_items` is itself a download from a course
-    /// platform, it is replaced with the files and folders inside it.
-    ///
-    /// If other top-level items already have names that a platform generated, the nested download
-    /// has probably been unpacked there already. In that case, its files are added only for
-    /// students who have no top-level item.
-    fn expand_inner_downloads(
-        &mut self,
-        top_items: Vec<DownloadItem>,
-        workspace: &Workspace,
-    ) -> Result<Vec<DownloadItem>> {
-        let has_platform_name = |item: &DownloadItem| {
-            platforms::is_index_file(&item.name()) || parse_single_name(item).is_some()
-        };
-        let owners: BTreeSet<_> =
-            top_items.iter().filter_map(|item| items::owner_id(&item.name())).collect();
-        let is_unpacked = top_items.iter().any(has_platform_name);
-        let is_container =
-            |item: &&DownloadItem| item.path.is_dir() || archive::is_archive(&item.path);
-        let is_alone = top_items.iter().filter(is_container).count() == 1;
-        let mut items = Vec::new();
-        for item in top_items {
-            if has_platform_name(&item)
-                || item.path.is_symlink()
-                || !items::is_download(&item.path, is_alone)
-            {
-                items.push(item);
-                continue;
-            }
-            let mut inner = items::list(&item.path, workspace, &mut self.warnings)?;
-            let is_new = |entry: &DownloadItem| {
-                items::owner_id(&entry.name()).is_some_and(|owner| !owners.contains(&owner))
-            };
-            if is_unpacked && !inner.iter().any(is_new) {
-                self.record_unused(
-                    &item,
-                    " (a course platform's download; to grade this download, pass its path to \
-                     `grader class`)",
-                );
-                continue;
-            }
-            inner.retain(|entry| {
-                !is_unpacked || is_new(entry) || platforms::is_index_file(&entry.name())
-            });
-            items.extend(inner);
-        }
-        Ok(items)
-    }
-
-    fn record_unused(&mut self, item: &DownloadItem, reason: &str) {
-        self.unused.push(format!("{}{reason}", harmless::line(&item.name())));
     }
 
     /// Parses the name of each item. The result is `None` for an item whose name was not generated
@@ -210,13 +151,12 @@ impl Download {
         let (mut upload_indices, mut group_uploads) = (BTreeMap::new(), BTreeMap::new());
         for (item, name) in items {
             let is_known = name.is_some() || items::indexed_folder_number(&item.name()).is_some();
-            if let Some(reason) = unused_reason(&item, finder).filter(|_| !is_known) {
-                self.record_unused(&item, reason);
-                self.skipped_files.extend(item.path.is_file().then(|| item.name()));
+            if !is_known && !may_be_upload(&item, finder) {
+                self.skipped_files
+                    .extend((!is_metadata(item.name().as_ref())).then(|| item.name()));
                 continue;
             }
             if name.as_ref().is_some_and(is_from_test_account) {
-                self.record_unused(&item, " (uploaded by the course platform's test account)");
                 continue;
             }
             let (mut upload, part) = match name {
@@ -252,6 +192,56 @@ impl Download {
         }
         Ok(())
     }
+}
+
+/// Expands nested downloads. If one of the `top_items` is itself a download from a course platform,
+/// it is replaced with the files and folders inside it.
+///
+/// If other top-level items already have names that a platform generated, the nested download has
+/// probably been unpacked there already. In that case, its files are added only for students who
+/// have no top-level item. Fails if its other files differ from the top-level items.
+fn expand_inner_downloads(
+    top_items: Vec<DownloadItem>,
+    workspace: &Workspace,
+) -> Result<Vec<DownloadItem>> {
+    let has_platform_name = |item: &DownloadItem| {
+        platforms::is_index_file(&item.name()) || parse_single_name(item).is_some()
+    };
+    let owners: BTreeSet<_> =
+        top_items.iter().filter_map(|item| items::owner_id(&item.name())).collect();
+    let is_unpacked = top_items.iter().any(has_platform_name);
+    let is_container = |item: &&DownloadItem| item.path.is_dir() || archive::is_archive(&item.path);
+    let is_alone = top_items.iter().filter(is_container).count() == 1;
+    let (downloads, mut items): (Vec<_>, Vec<_>) = top_items.into_iter().partition(|item| {
+        !has_platform_name(item)
+            && !item.path.is_symlink()
+            && items::is_download(&item.path, is_alone)
+    });
+    for download in downloads {
+        let mut inner = items::list(&download.path, workspace)?;
+        if is_unpacked {
+            let hashes: BTreeSet<String> = items.iter().map(DownloadItem::content_hash).collect();
+            let is_known = |entry: &DownloadItem| {
+                items::owner_id(&entry.name()).map(|owner| owners.contains(&owner))
+            };
+            let mut repeated = inner.iter().filter(|entry| is_known(entry) == Some(true));
+            if let Some(entry) = repeated.find(|entry| !hashes.contains(&entry.content_hash())) {
+                return Err(Error::input(format!(
+                    "the download `{}` is next to unpacked uploads, and contains another version \
+                     of `{}`. Pass only the newest download",
+                    harmless::line(&download.name()),
+                    harmless::line(&entry.name())
+                )));
+            }
+            let has_new = inner.iter().any(|entry| is_known(entry) == Some(false));
+            inner.retain(|entry| {
+                is_known(entry) == Some(false)
+                    || (has_new && platforms::is_index_file(&entry.name()))
+            });
+        }
+        items.extend(inner);
+    }
+    Ok(items)
 }
 
 /// Returns the normalized name of the group that made `upload`. The platform Brightspace gives the
@@ -292,26 +282,21 @@ fn is_from_test_account(name: &ParsedName) -> bool {
         .any(|platform| platform.id == name.platform && platform.test_accounts.contains(&owner))
 }
 
-/// Returns `Some` if `item` cannot be a student's work. The string is the reason to print after the
-/// item's name, and may be empty.
-fn unused_reason(item: &DownloadItem, finder: &impl Finder) -> Option<&'static str> {
+/// Returns whether `item` can be a student's work.
+fn may_be_upload(item: &DownloadItem, finder: &impl Finder) -> bool {
     let path = &item.path;
     let name = path.file_name().unwrap_or_default();
-    let is_source = path.extension().is_some_and(|kind| kind == "rs" || kind == "go");
+    let is_grades_folder = || {
+        ["journal.jsonl", "summary.json"].iter().all(|file| path.join(file).is_file())
+            && path.join("reports").is_dir()
+    };
     match () {
-        () if is_metadata(name) => Some(""),
-        // Treat a dangling symlink as a student's upload, because its target may be on a disk that
-        // is not mounted.
-        () if !path.exists() => None,
-        () if !path.is_dir() => (!archive::is_archive(path) && !is_source).then_some(""),
-        () if is_made_by_tools(path, name) => Some(""),
-        () if finder.is_toolkit(path) => Some(" (a copy of the grader's own source code)"),
-        () => {
-            let is_graded =
-                ["journal.jsonl", "summary.json"].iter().all(|file| path.join(file).is_file());
-            (is_graded && path.join("reports").is_dir())
-                .then_some(" (a folder with grading results)")
-        }
+        () if is_metadata(name) => false,
+        // The item is a link that was not unpacked, or whose target may be on a disk that is not
+        // mounted.
+        () if !path.exists() => true,
+        () if !path.is_dir() => archive::is_archive(path) || is_source(path),
+        () => !(is_made_by_tools(path, name) || finder.is_toolkit(path) || is_grades_folder()),
     }
 }
 

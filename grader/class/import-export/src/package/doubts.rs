@@ -285,8 +285,9 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         for (index, Refusal { key, problem, .. }) in failures.iter().enumerate() {
             let text = format!(
                 "Some or all of the upload could not be read: {problem}. Should the upload keep \
-                 its current score? If not, run the command with `--repair` and the student's ID, \
-                 and unpack the student's files into the new repair folder yourself."
+                 its current score? If not, download the submissions again. Or run the command \
+                 with `--repair` and the student's ID, and put the student's files into the new \
+                 repair folder yourself."
             );
             let content = upload.content();
             let facts =

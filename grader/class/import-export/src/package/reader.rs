@@ -11,9 +11,11 @@ use super::finder::{Finder, Found, NoPackage};
 use super::search::{Candidate, Location, Search};
 use super::untested::{self, SearchRoot};
 use super::versions;
+use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::Workspace;
 use crate::upload::{Attempt, Part, Upload};
 use crate::{Result, names};
+use handin::folders::is_source;
 
 /// Reads uploads, and uses a `Finder` to find the packages in them.
 #[derive(Debug)]
@@ -41,6 +43,8 @@ pub struct UploadContents<S> {
     /// Whether the packages are the student's work, as opposed to the course's unchanged starter
     /// code.
     pub is_work: bool,
+    /// Whether some or all of the upload could not be read, such as a damaged archive.
+    pub is_unreadable: bool,
     /// The upload attempt that contained the packages.
     pub attempt: Attempt,
     /// Notes that tell the user which files were added and which were skipped.
@@ -112,10 +116,12 @@ impl<F: Finder> Reader<'_, F> {
                 *best = versions::copy_with_version(best, &version, &search, workspace)?;
             }
         }
+        search.failures.extend(emptied_file(upload));
         doubts.report_failures(&search.failures, upload);
         let failures: Vec<String> = search.failures.iter().map(ToString::to_string).collect();
         let attempt = best.as_ref().map_or(latest, |best| best.location.attempt);
         let is_work = best.as_ref().is_some_and(|best| best.finds.is_work);
+        let is_unreadable = !failures.is_empty();
         let (folder, mut found) = match best {
             Some(Candidate { location, finds }) if finds.has_any() || failures.is_empty() => {
                 notes.extend(finds.notes.into_iter().chain(failures));
@@ -136,6 +142,7 @@ impl<F: Finder> Reader<'_, F> {
             folder,
             found,
             is_work,
+            is_unreadable,
             attempt,
             notes,
             doubts: doubts.unresolved,
@@ -157,6 +164,20 @@ impl<S> UploadContents<S> {
             .map_or(path.clone(), |relative| self.original_folder.join(relative));
         Some((crate::git::repository::find_enclosing(&original_path, top)?, original_path))
     }
+}
+
+/// Reports a source file with 0 bytes in the last attempt of `upload`, because a platform's faulty
+/// storage can empty the files of a download. Without a platform, all files must be empty.
+fn emptied_file(upload: &Upload) -> Option<Refusal> {
+    let latest = upload.parts.iter().map(|part| part.attempt).max()?;
+    let parts = upload.parts.iter().filter(|part| part.attempt == latest);
+    let is_empty = |file: &Part| file.path.symlink_metadata().is_ok_and(|data| data.len() == 0);
+    let (empty, filled): (Vec<Part>, Vec<Part>) = parts.flat_map(Part::files).partition(is_empty);
+    let is_code = |file: &&Part| is_source(file.name.as_ref()) && file.name != "__init__.py";
+    let file = empty.iter().find(is_code)?;
+    let refusal = Refusal::new("is empty", "has 0 bytes", "");
+    (upload.handed_in.platform.is_some() || filled.is_empty())
+        .then(|| refusal.about_file(&protocol::harmless::line(&file.name)))
 }
 
 /// Returns the files and folders of an upload that must be searched for untested student work.

@@ -4,14 +4,6 @@ use crate::platform::{GroupIds, Identity, Platform};
 use crate::upload::{Person, Upload};
 use crate::{names, platforms, stored_keys};
 
-/// A student who uploaded something, but is not on the student list.
-#[derive(Clone, Debug)]
-pub struct Unlisted {
-    pub(crate) id: String,
-    /// The student's ID and name, for messages.
-    pub label: String,
-}
-
 /// An upload, paired with one of the students that the platform lists as its owners.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Author<'a> {
@@ -59,11 +51,6 @@ impl<'a> Author<'a> {
         name.map_or(id.clone(), |name| format!("{id} ({name})"))
     }
 
-    /// Describes the author as a student who is not on the student list.
-    pub(crate) fn to_unlisted(self) -> Unlisted {
-        Unlisted { id: self.id_and_name().0, label: self.label() }
-    }
-
     /// Returns a string that identifies the author in saved files. Unlike the label, its format
     /// must never change (see [`stored_keys`]).
     pub(crate) fn key(&self) -> String {
@@ -72,7 +59,7 @@ impl<'a> Author<'a> {
     }
 
     /// Returns the author's ID, and the author's name unless it equals the ID.
-    fn id_and_name(&self) -> (String, Option<&str>) {
+    pub(super) fn id_and_name(&self) -> (String, Option<&str>) {
         let Some(person) = self.person else { return (names::from_path(&self.upload.name), None) };
         let id = names::plain(&person.id);
         let name = person.name.as_deref().filter(|name| *name != id);

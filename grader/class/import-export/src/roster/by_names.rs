@@ -6,9 +6,11 @@ use super::enrolment::{Enrolment, list_authors};
 use super::matching::{LineMatch, Matches};
 use super::owners::{self, MAX_TEAM_SIZE, OwnerResolver};
 use crate::answers::Answers;
-use crate::list::List;
+use crate::list::{List, group_name};
 use crate::member::Member;
 use crate::names;
+use crate::table::DEFAULT_GROUP;
+use crate::table::column::Column;
 use crate::upload::Upload;
 
 /// Enrols the owners of all `uploads`, for a class that has no student list.
@@ -29,7 +31,7 @@ pub(super) fn enrol_with_list(uploads: &[Upload], list: &List, answers: &Answers
     let authors = list_authors(uploads.iter().enumerate());
     let mut matches = Matches::find(table, &authors);
     let students: Vec<_> =
-        table.rows.iter().map(|row| list.student_id(row, matches.matched_by.first())).collect();
+        table.rows.iter().map(|row| list.student_id(row, matches.id_column)).collect();
     let has_path = &vec![false; students.len()];
     let owners = OwnerResolver { table, students: &students, has_path, authors: &authors, answers };
     let author_questions = owners.resolve_owners(&mut matches);
@@ -77,10 +79,25 @@ pub(super) fn enrol_with_list(uploads: &[Upload], list: &List, answers: &Answers
     let matched = matches.matched_authors();
     for (index, author) in authors.iter().enumerate().filter(|(index, _)| !matched.contains(index))
     {
-        class.unlisted.push(author.to_unlisted());
+        class.unlisted.push(author.label());
         let member = class.author_member(author, author_questions[index].as_ref());
         class.members.push(member);
     }
-    class.matched_by = matches.matched_by.iter().map(ToString::to_string).collect();
+    forget_shared_status(&mut class.members);
     class
+}
+
+/// Moodle gives everybody in the [`DEFAULT_GROUP`] the status and the time of one member's upload.
+/// Once the upload has an owner, removes these cells for the other students.
+fn forget_shared_status(members: &mut [Member]) {
+    let is_in_group = |member: &&mut Member| {
+        group_name(&member.columns).is_some_and(|name| name == DEFAULT_GROUP)
+    };
+    let (others, owners): (Vec<_>, Vec<_>) =
+        members.iter_mut().filter(is_in_group).partition(|member| member.accounts.is_empty());
+    for member in others.into_iter().filter(|_| !owners.is_empty()) {
+        member.columns.retain(|heading, _| {
+            heading != "Status" && Column::from_heading(heading) != Some(Column::Submitted)
+        });
+    }
 }

@@ -139,8 +139,6 @@ pub(super) fn enrol_with_list(
     }
     check_ids_are_unique(list, &class.members)?;
     add_unlisted(&mut class, &others, &matches, &questions, folder);
-    let other_columns = matches.matched_by.iter().map(ToString::to_string);
-    class.matched_by = ["`path`".to_owned()].into_iter().chain(other_columns).collect();
     Ok(class)
 }
 
@@ -164,7 +162,7 @@ fn add_unlisted(
 ) {
     let taken = matches.matched_authors();
     for (index, author) in authors.iter().enumerate().filter(|(index, _)| !taken.contains(index)) {
-        class.unlisted.push(author.to_unlisted());
+        class.unlisted.push(author.label());
         if let Some(question) = questions.get(index).and_then(Option::as_ref) {
             class.register_account(author.upload, Some(folder.to_owned()));
             let member = class.author_member(author, Some(question));

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use reports::class::{List as StoredList, Question};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::author::{Author, Unlisted};
+use super::author::Author;
 use super::matching::LineMatch;
 use crate::download::Download;
 use crate::lookup::{key, mailbox, name_keys};
@@ -30,10 +30,8 @@ pub struct Roster {
     pub download: Download,
     /// The student list in its stored form, which is needed to export grades.
     pub list: Option<StoredList>,
-    /// The columns of the student list that were used to match students with uploads.
-    pub matched_by: Vec<String>,
-    /// The students who uploaded something but are not on the student list.
-    pub unlisted: Vec<Unlisted>,
+    /// The IDs and names of the students who uploaded something but are not on the student list.
+    pub unlisted: Vec<String>,
 }
 
 /// The upload of one account (a platform's user, a folder or a repository) in the current download.
@@ -52,8 +50,7 @@ pub(super) struct Enrolment {
     pub(super) inboxes: BTreeMap<String, Inbox>,
     /// For each row of the student list, the index of its student in `members`.
     pub(super) member_indices: Vec<usize>,
-    pub(super) matched_by: Vec<String>,
-    pub(super) unlisted: Vec<Unlisted>,
+    pub(super) unlisted: Vec<String>,
 }
 
 impl Enrolment {

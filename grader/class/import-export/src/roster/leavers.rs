@@ -24,7 +24,7 @@ use crate::{list, names};
 
 impl Facts {
     /// Records the students who have left the class since the `last` summary, and removes their
-    /// uploads from `roster`. Returns the names of these students and uploads.
+    /// uploads from `roster`. Returns the names of these students.
     pub fn drop_leavers(
         &mut self,
         roster: &mut Roster,
@@ -48,14 +48,10 @@ impl Facts {
             let name = leaver.name.as_ref().filter(|name| *name != id);
             name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
         };
-        let mut dropped: Vec<String> = left.iter().map(label).collect();
         for member in roster.members.extract_if(.., is_left) {
             member.questions.iter().for_each(|question| answers.waive(question));
-            let authors = roster.unlisted.extract_if(.., |author| author.id == member.id);
-            let labels = authors.map(|author| author.label);
-            dropped.extend(labels.filter(|_| !left.contains_key(&member.id)));
         }
-        dropped
+        left.iter().map(label).collect()
     }
 
     /// Returns the students who were removed from the student list.

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::author::Author;
 use super::queries::AuthorQueries;
-use crate::list::MatchedBy;
 use crate::lookup::{Name, NameIndex, UniqueMatch, key, letters_key, name_keys};
 use crate::platform::Identity;
 use crate::table::column::Column::{self, Email, Id, Identifier, Login, Number};
@@ -44,8 +43,9 @@ impl LineMatch {
 pub(crate) struct Matches {
     /// The match for each row of the student list, or `None` if the row has no upload.
     pub(crate) lines: Vec<Option<LineMatch>>,
-    /// The columns that produced at least one match.
-    pub(crate) matched_by: Vec<MatchedBy>,
+    /// The column that produced the first matches, if these matches used only one column of IDs.
+    /// Students who have no upload get their IDs from this column.
+    pub(crate) id_column: Option<usize>,
     used_authors: BTreeSet<usize>,
     /// The authors who lost their match because the instructor assigned a different upload to the
     /// same student.
@@ -54,7 +54,8 @@ pub(crate) struct Matches {
 
 /// The unambiguous matches between list rows and authors that one column produces.
 struct ColumnMatches {
-    matched_by: MatchedBy,
+    /// The index of the column. `None` if the matches depend on names.
+    id_column: Option<usize>,
     pairs: Vec<UniqueMatch>,
 }
 
@@ -149,7 +150,7 @@ impl Matches {
         let lines =
             table.rows.iter().map(|row| Name::from_person(&table.name(row).unwrap_or_default()));
         self.apply(vec![ColumnMatches {
-            matched_by: MatchedBy::Name,
+            id_column: None,
             pairs: NameIndex::from_names(lines).unique_matches(&names),
         }]);
     }
@@ -172,9 +173,8 @@ impl Matches {
                 let names = name_keys(&table.name(row).unwrap_or_default());
                 Name::new("", names.iter().map(|name| format!("{login} {name}")).collect())
             };
-            let matched_by = MatchedBy::ColumnAndName(table.headings[index].clone());
             ColumnMatches {
-                matched_by,
+                id_column: None,
                 pairs: NameIndex::from_names(table.rows.iter().map(row_key))
                     .unique_matches(&authors),
             }
@@ -203,10 +203,10 @@ impl Matches {
     }
 
     fn apply(&mut self, mut passes: Vec<ColumnMatches>) {
-        let old_len = self.matched_by.len();
+        let is_first = self.used_authors.is_empty();
         passes.sort_by_key(|pass| usize::MAX - pass.pairs.len());
-        let pairs =
-            passes.iter().flat_map(|pass| pass.pairs.iter().map(|pair| (*pair, &pass.matched_by)));
+        let pairs = passes.iter().enumerate();
+        let pairs = pairs.flat_map(|(rank, pass)| pass.pairs.iter().map(move |pair| (*pair, rank)));
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_key(|(pair, _)| pair.distance);
         // Reject an approximate match if another column gives an equally good match that
@@ -220,22 +220,16 @@ impl Matches {
                 disputed.extend([(distance, query), (distance, author)]);
             }
         }
-        for (UniqueMatch { distance, position, query }, label) in pairs {
+        let mut used_ranks = BTreeSet::new();
+        for (UniqueMatch { distance, position, query }, rank) in pairs {
             let is_open = self.lines[position].is_none() && !disputed.contains(&(distance, query));
             if is_open && self.used_authors.insert(query) {
-                self.record_match(position, LineMatch::Author(query), label);
+                self.lines[position] = Some(LineMatch::Author(query));
+                used_ranks.insert(rank);
             }
         }
-        // Put the column with the most matches first. Students who have no upload get their IDs
-        // from the first column in `matched_by`.
-        let rank = |label: &MatchedBy| passes.iter().position(|pass| pass.matched_by == *label);
-        self.matched_by[old_len..].sort_by_key(rank);
-    }
-
-    fn record_match(&mut self, line: usize, found: LineMatch, label: &MatchedBy) {
-        self.lines[line] = Some(found);
-        if !self.matched_by.contains(label) {
-            self.matched_by.push(label.clone());
+        if is_first {
+            self.id_column = used_ranks.first().and_then(|rank| passes[*rank].id_column);
         }
     }
 
@@ -269,7 +263,7 @@ impl Matches {
                 .filter(|_| may_be_group);
             for &line in members.into_iter().flatten() {
                 if self.lines[line].is_none() {
-                    self.record_match(line, LineMatch::Partner(index), &MatchedBy::Group);
+                    self.lines[line] = Some(LineMatch::Partner(index));
                     self.used_authors.insert(index);
                 }
             }
@@ -284,7 +278,7 @@ fn match_columns(
     authors: &[Vec<Name>],
 ) -> Vec<ColumnMatches> {
     let pass = |index: usize| ColumnMatches {
-        matched_by: MatchedBy::Column(table.headings[index].clone()),
+        id_column: Some(index),
         pairs: NameIndex::from_names(table.rows.iter().map(|row| name(&row.cells[index])))
             .unique_matches(authors),
     };

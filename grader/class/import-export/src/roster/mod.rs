@@ -20,6 +20,6 @@ mod owners;
 mod queries;
 mod read;
 
-pub use author::Unlisted;
 pub use enrolment::{Inbox, NO_UPLOAD_MESSAGE, Roster};
+pub(crate) use owners::MAX_TEAM_SIZE;
 pub use read::{RosterReader, UNPACKED};

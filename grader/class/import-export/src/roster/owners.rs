@@ -5,11 +5,12 @@ use reports::class::{Question, Topic};
 use super::author::Author;
 use super::matching::{self, LineMatch, Matches};
 use crate::answers::{ACCEPT, Answers, answer, confirmation, named_answer, question};
+use crate::list::row_aliases;
 use crate::lookup::{key, letters_key, mailbox, name_keys};
 use crate::names;
 use crate::platform::{GroupIds, Identity};
-use crate::table::Table;
 use crate::table::column::Column;
+use crate::table::{DEFAULT_GROUP, Table};
 use std::collections::BTreeSet;
 
 /// Maximum number of students that a question suggests as the owner of an upload.
@@ -75,18 +76,28 @@ impl OwnerResolver<'_> {
         self.combine_questions_about_groups(&mut open, !groups.is_empty());
         let matched = matches.matched_authors();
         for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
-            let text = format!(
-                "The upload of {} matches no student on the student list. Which student does the \
-                 upload belong to? Answer with any ID from the list, or with several IDs separated \
-                 by commas. If the student enrolled recently, download the list again.",
-                self.authors[index].label()
-            );
-            let earlier =
-                self.line_with_name_prefix(index, matches).and_then(|line| matches.lines[line]);
+            let label = self.authors[index].label();
+            let text = if label.starts_with(DEFAULT_GROUP) {
+                format!(
+                    "Moodle shows one upload for all students in `{DEFAULT_GROUP}`, which contains \
+                     everybody who has no group. Who did this work? The upload's history on Moodle \
+                     shows who submitted it. Answer with one ID, or with several IDs separated by \
+                     commas."
+                )
+            } else {
+                format!(
+                    "The upload of {label} matches no student on the student list. Which student \
+                     does the upload belong to? Answer with any ID from the list, or with several \
+                     IDs separated by commas. If the student enrolled recently, download the list \
+                     again."
+                )
+            };
+            let rival_lines = self.lines_with_other_upload(index, matches);
+            let rivals: Vec<LineMatch> =
+                rival_lines.iter().filter_map(|line| matches.lines[*line]).collect();
             open[index] = self.ask_for_owner(index, &text, None, matches);
-            if let Some(earlier) = earlier.filter(|found| open[found.author()].is_none()) {
-                let question = open[index].clone();
-                open[earlier.author()] = question;
+            for rival in rivals.into_iter().map(LineMatch::author) {
+                open[rival] = open[rival].take().or_else(|| open[index].clone());
             }
         }
         open
@@ -136,7 +147,8 @@ impl OwnerResolver<'_> {
         let contents: String = contents.map(|index| self.authors[index].upload.content()).collect();
         let prompt = question(Topic::Student, &["whose", &self.authors[index].key()], text);
         let mut prompt = self.answers.extend_id(prompt, &[&contents]);
-        if let Some(student) = prefix_line.map(|line| &self.students[line]) {
+        let rival_lines = self.lines_with_other_upload(index, matches);
+        for student in rival_lines.iter().map(|line| &self.students[*line]) {
             prompt.answers.push(answer(
                 student,
                 &format!("grade this upload for {student}, instead of that student's other upload"),
@@ -168,7 +180,8 @@ impl OwnerResolver<'_> {
             ),
         });
         let stored_choice = self.answers.stored_choice(&prompt);
-        let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
+        let lines =
+            |choice: &str| self.parse_choice(choice, stored_choice == Some(choice), matches);
         let is_valid = |choice: &str| choice == ACCEPT || lines(choice).is_some();
         // The instructor may answer that the upload belongs to no student on the list. That answer
         // must expire when a new student enrols, so pass the IDs of the listed students.
@@ -190,6 +203,10 @@ impl OwnerResolver<'_> {
                 match self.answers.choice(&prompt).as_deref() {
                     Some(KEEP_OTHER_UPLOAD) => continue,
                     Some(_) => {}
+                    // The answer that was just given says which upload to grade.
+                    None if rival_lines.contains(&line) && stored_choice != Some(&choice) => {
+                        self.answers.accept(&prompt);
+                    }
                     None => open = open.or(Some(prompt)),
                 }
             }
@@ -247,14 +264,43 @@ impl OwnerResolver<'_> {
         matches.lines.iter().position(|found| found.is_some_and(is_prefix))
     }
 
+    /// Returns the rows of the students who have an upload, but may also own the upload of the
+    /// author at `index`. For example, a student may have a second account on the platform.
+    fn lines_with_other_upload(&self, index: usize, matches: &Matches) -> BTreeSet<usize> {
+        let author = &self.authors[index];
+        let keys: Vec<String> = if let Some(person) = author.person {
+            let ids = [&person.school_id, &person.email].into_iter().flatten();
+            let names = person.name.iter().flat_map(|name| name_keys(name));
+            ids.flat_map(|id| [key(id), mailbox(id)]).chain(names).collect()
+        } else {
+            let name = author.label();
+            let words = name.split(['_', '-', ' ', '.']).filter(|word| word.len() > 2);
+            words.map(key).chain([letters_key(&name)]).collect()
+        };
+        let may_own = |line: &usize| {
+            matches.lines[*line].is_some()
+                && row_aliases(self.table, &self.table.rows[*line])
+                    .iter()
+                    .any(|id| keys.contains(id))
+        };
+        let lines = (0..self.students.len()).filter(may_own);
+        lines.chain(self.line_with_name_prefix(index, matches)).collect()
+    }
+
     /// Returns the rows of the students in `choice`, which is one ID or several IDs separated by
     /// commas.
     ///
     /// All IDs must match, unless the choice is stored from an earlier invocation (`is_stored`).
     /// Some students in a stored choice may have left the class since then.
-    fn parse_choice(&self, choice: &str, is_stored: bool) -> Option<Vec<usize>> {
+    fn parse_choice(&self, choice: &str, is_stored: bool, matches: &Matches) -> Option<Vec<usize>> {
         let line = |name: &str| {
-            let line = matching::find_line(self.table, self.students, name);
+            // The summary shows a student under the ID of the student's upload.
+            let has_row_id = |found: &Option<LineMatch>| {
+                let Some(LineMatch::Author(index)) = found else { return false };
+                self.authors[*index].id_and_name().0 == name
+            };
+            let line = matching::find_line(self.table, self.students, name)
+                .or_else(|| matches.lines.iter().position(has_row_id));
             line.filter(|line| !self.has_path[*line])
         };
         line(choice).map(|line| vec![line]).or_else(|| {
@@ -273,6 +319,7 @@ impl OwnerResolver<'_> {
             let cells = self
                 .table
                 .identifying()
+                .chain(self.table.first(Column::Group))
                 .map(|column| letters_key(&self.table.rows[line].cells[column]));
             cells.map(|cell| strsim::sorensen_dice(&cell, &author_key)).fold(0.0, f64::max)
         };
@@ -319,18 +366,16 @@ impl OwnerResolver<'_> {
 
     /// If a team has exactly one upload, assigns that upload to the team members who have none.
     ///
-    /// The instructor is asked only if the student list spells the team's name in several ways. For
-    /// each row, returns the question that the instructor still has to answer, if there is one.
+    /// The instructor is asked only if the student list spells the team's name in several ways, or
+    /// if the team is so large that it may be a tutorial. For each row, returns the question that
+    /// the instructor still has to answer, if there is one.
     pub(crate) fn resolve_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let mut open = vec![None; self.students.len()];
         let exact: BTreeSet<Vec<usize>> = self.table.groups(names::plain).into_values().collect();
         let similar =
             self.table.groups(letters_key).into_values().filter(|lines| !exact.contains(lines));
         for lines in exact.iter().cloned().chain(similar) {
-            let is_exact = exact.contains(&lines);
-            if lines.len() > MAX_TEAM_SIZE {
-                continue;
-            }
+            let is_certain = exact.contains(&lines) && lines.len() <= MAX_TEAM_SIZE;
             let mut authors = lines.iter().filter_map(|line| Some(matches.lines[*line]?.author()));
             let Some(index) = authors.next() else { continue };
             if authors
@@ -346,8 +391,8 @@ impl OwnerResolver<'_> {
                 let group =
                     self.table.cell(&self.table.rows[line], Column::Group).unwrap_or_default();
                 let text = format!(
-                    "This student has no upload, but is in the same group (`{group}`) as {shown}, \
-                     who has an upload. Should that upload be graded for both students?"
+                    "This student has no upload, but seems to be in the same group (`{group}`) as \
+                     {shown}, who has an upload. Should that upload be graded for both students?"
                 );
                 let facts = ["partner", &self.students[line], &self.authors[index].key()];
                 let prompt = confirmation(
@@ -369,7 +414,7 @@ impl OwnerResolver<'_> {
                 );
                 // Earlier versions asked this question even for a team whose name is always spelled
                 // the same. The answers that those versions stored still apply.
-                let choice = if is_exact {
+                let choice = if is_certain {
                     Some(
                         self.answers
                             .choice_for_former_id(&prompt.id)
@@ -415,7 +460,7 @@ pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> O
     };
     let text = format!(
         "The upload {shown} {issue}. Should the upload stay a single row in the summary? If not, \
-         assign the upload to its students with a student list (--list) that has a column `group`."
+         assign the upload to its students with a student list (--list) that has a column `team`."
     );
     let prompt = confirmation(
         Topic::Student,

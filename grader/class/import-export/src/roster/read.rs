@@ -83,7 +83,6 @@ impl<F: Finder> RosterReader<'_, F> {
             list: list.map(|list| list.to_stored(class.member_indices.iter().map(student))),
             members: class.members,
             inboxes: class.inboxes,
-            matched_by: class.matched_by,
             unlisted: class.unlisted,
             download,
         })
@@ -104,7 +103,7 @@ impl<F: Finder> RosterReader<'_, F> {
                     let text = format!(
                         "No submission was found for this student. The file `{file}` matches the \
                          student's name or ID, but was skipped because it does not look like an \
-                         archive or a Rust or Go source file. Should this upload get 0 points?"
+                         upload. Should this upload get 0 points?"
                     );
                     let question = confirmation(
                         Topic::Upload,

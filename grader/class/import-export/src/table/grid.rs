@@ -47,18 +47,15 @@ pub(crate) struct Grid {
     pub(crate) open_quote: Option<u64>,
 }
 
-/// Returns all possible interpretations of `file` as a grid of cells, and warnings about the file.
-pub(crate) fn read(file: &Path) -> Result<(Vec<Grid>, Vec<String>)> {
+/// Returns all possible interpretations of `file` as a grid of cells.
+pub(crate) fn read(file: &Path) -> Result<Vec<Grid>> {
     let bytes = files::bytes(file, MAX_LIST_BYTES, Links::Followed)
         .map_err(|reason| anyhow!("the file {reason}"))?;
     if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) {
         let advice = "cannot open the workbook (save it as .xlsx or CSV, without a password)";
-        return Ok((read_sheets(&bytes).context(advice)?, Vec::new()));
+        return read_sheets(&bytes).context(advice);
     }
-    let (text, is_guessed) = files::decoded(&bytes);
-    let guess = "the file is not valid UTF-8, so it was read as Windows-1252. If names look wrong, \
-                 save the file as \"CSV UTF-8\"";
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
     // Skip the line `sep=`, in which some spreadsheets declare the separator before the headings.
     let is_hint = text.trim_start_matches('"').starts_with("sep=");
     let text = if is_hint { &text[text.find('\n').unwrap_or(text.len())..] } else { &text };
@@ -68,8 +65,7 @@ pub(crate) fn read(file: &Path) -> Result<(Vec<Grid>, Vec<String>)> {
     );
     let separators =
         SEPARATORS.into_iter().filter(|byte| *byte == b',' || text.as_bytes().contains(byte));
-    let grids = separators.map(|separator| parse_csv(text, separator)).collect::<Result<_>>()?;
-    Ok((grids, is_guessed.then(|| guess.to_owned()).into_iter().collect()))
+    separators.map(|separator| parse_csv(text, separator)).collect()
 }
 
 fn parse_csv(text: &str, separator: u8) -> Result<Grid> {

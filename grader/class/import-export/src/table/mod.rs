@@ -13,7 +13,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use protocol::harmless;
-use reports::remarks;
 
 use column::Column;
 use grid::Grid;
@@ -28,6 +27,10 @@ const MAX_TITLE_LINES: usize = 20;
 const SUMMARY_LABELS: [&str; 8] =
     ["Total", "Totals", "Grand Total", "Sum", "Count", "Average", "Mean", "Median"];
 
+/// In a group assignment, Moodle shows this group for each student who is in no group, or in
+/// several. One student's upload then appears as the upload of all these students.
+pub(crate) const DEFAULT_GROUP: &str = "Default group";
+
 /// A parsed table with one row for each student.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
@@ -40,8 +43,8 @@ pub struct Table {
     /// The cells of the line "Points Possible" in a Canvas gradebook. Empty if there is no such
     /// line.
     pub points_possible: Vec<String>,
-    /// Warnings about parts of the file that were ignored or may have been read incorrectly.
-    pub remarks: Vec<String>,
+    /// Whether the table is from a workbook, whose cells may display other values than they store.
+    pub(crate) is_workbook: bool,
 }
 
 impl Table {
@@ -50,8 +53,7 @@ impl Table {
     /// # Errors
     /// Returns a one-line description of the problem, which does not include the file name.
     pub(crate) fn read(file: &Path) -> Result<Self> {
-        let (grids, remarks) = grid::read(file)?;
-        Self::from_grids(grids, remarks)
+        Self::from_grids(grid::read(file)?)
     }
 
     /// Creates a table from `headings` and the cells of each of the `lines`.
@@ -61,12 +63,12 @@ impl Table {
     ) -> Result<Self> {
         let rows = lines.zip(2..).map(|(cells, line)| Row { line, cells });
         let mut table = Self::default();
-        table.fill(headings, rows.collect(), Vec::new()).map(|()| table)
+        table.fill(headings, rows.collect()).map(|()| table)
     }
 
     /// Creates the table from the best of the `grids`. The line with the most recognized headings,
     /// in any grid, becomes the heading line.
-    fn from_grids(mut grids: Vec<Grid>, mut remarks: Vec<String>) -> Result<Self> {
+    fn from_grids(mut grids: Vec<Grid>) -> Result<Self> {
         let heading_score = |row: &Row| {
             let meanings: Vec<Column> =
                 row.cells.iter().filter_map(|cell| Column::from_heading(cell)).collect();
@@ -93,21 +95,24 @@ impl Table {
                  or add the closing mark"
             );
         }
-        let others = grids.iter().filter(|candidate| !candidate.rows.is_empty());
-        let others: Vec<&str> = others.filter_map(|candidate| candidate.sheet.as_deref()).collect();
-        if let Some((sheet, others)) = sheet.zip(remarks::listed(&others)) {
-            remarks.push(format!(
-                "only the sheet {sheet} is read. The other sheets are ignored: {others}"
-            ));
+        let has_students = |grid: &&Grid| {
+            grid.rows.iter().take(MAX_TITLE_LINES).any(|row| heading_score(row).is_some())
+        };
+        let other_sheet = grids.iter().filter(has_students).find_map(|grid| grid.sheet.as_ref());
+        if let Some((sheet, other)) = sheet.as_ref().zip(other_sheet) {
+            bail!(
+                "the sheets {sheet} and {other} both list students, but only one sheet can be \
+                 read. Hide the other sheets, or save the right sheet as a CSV file"
+            );
         }
         let body = rows.split_off(top + 1);
         let headings = rows.pop().map_or_default(|row| row.cells);
-        let mut table = Self { remarks, ..Self::default() };
-        table.fill(&headings, body, rows.iter().map(|row| row.line).collect())?;
+        let mut table = Self { is_workbook: sheet.is_some(), ..Self::default() };
+        table.fill(&headings, body)?;
         Ok(table)
     }
 
-    fn fill(&mut self, headings: &[String], body: Vec<Row>, mut skipped: Vec<u64>) -> Result<()> {
+    fn fill(&mut self, headings: &[String], body: Vec<Row>) -> Result<()> {
         self.set_headings(headings)?;
         let width = headings.len();
         for mut row in body {
@@ -125,15 +130,13 @@ impl Table {
             let is_sum = self.is_summary_row(&row);
             if row.cells[0].eq_ignore_ascii_case("Points Possible") {
                 self.points_possible = row.cells;
-            } else if row.cells.iter().all(|cell| is_canvas_remark(cell)) {
-                // Skip the line in which Canvas shows the grade posting policy of each assignment,
-                // because that line describes no student.
             } else if is_comment
                 || is_sum
                 || row.cells == headings
+                || row.cells.iter().all(|cell| is_canvas_remark(cell))
                 || (has_no_student && !self.has_grade_values(&row))
             {
-                skipped.push(row.line);
+                // The line describes no student.
             } else if has_no_student {
                 bail!(
                     "line {} does not identify a student. Fill in the student's ID, login, email \
@@ -143,13 +146,6 @@ impl Table {
             } else {
                 self.rows.push(row);
             }
-        }
-        let lines: Vec<String> = skipped.iter().map(u64::to_string).collect();
-        if let Some(lines) = remarks::listed(&lines.iter().map(String::as_str).collect::<Vec<_>>())
-        {
-            let s = if skipped.len() > 1 { "s" } else { "" };
-            self.remarks
-                .push(format!("ignored line{s} {lines}, because no student is listed there"));
         }
         self.drop_blank_columns(headings);
         Ok(())
@@ -270,8 +266,8 @@ impl Table {
     }
 
     /// Returns the row indices of each group of students. The map is keyed by the result of calling
-    /// `key` on the group's name.
-    pub(crate) fn groups(&self, key: fn(&str) -> String) -> BTreeMap<String, Vec<usize>> {
+    /// `key` on the group's name. Students who share the [`DEFAULT_GROUP`] are not a group.
+    pub fn groups(&self, key: fn(&str) -> String) -> BTreeMap<String, Vec<usize>> {
         let mut groups = BTreeMap::<String, Vec<usize>>::new();
         for (line, row) in self.rows.iter().enumerate() {
             let Some(name) = self.cell(row, Column::Group) else { continue };
@@ -279,18 +275,19 @@ impl Table {
                 groups.entry(key(name)).or_default().push(line);
             }
         }
+        groups.retain(|name, lines| lines.len() == 1 || *name != key(DEFAULT_GROUP));
         groups
     }
 
-    /// Replaces the columns for groups with one column that has this `heading`. `groups` contains
-    /// the new cell for each row.
-    pub(crate) fn set_groups(&mut self, heading: &str, groups: Vec<String>) {
+    /// Replaces the columns for groups with one column `team`. `teams` contains the new cell for
+    /// each row. The heading differs from `Group`, which marks a group assignment on Moodle.
+    pub fn set_teams(&mut self, teams: Vec<String>) {
         while let Some(index) = self.first(Column::Group) {
             self.remove_column(index);
         }
-        self.headings.push(heading.to_owned());
+        self.headings.push("team".to_owned());
         self.meanings.push(Some(Column::Group));
-        self.rows.iter_mut().zip(groups).for_each(|(row, group)| row.cells.push(group));
+        self.rows.iter_mut().zip(teams).for_each(|(row, team)| row.cells.push(team));
         if !self.points_possible.is_empty() {
             self.points_possible.push(String::new());
         }
@@ -312,6 +309,8 @@ fn is_comment(first: &str, is_alone: bool) -> bool {
     first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
 }
 
+/// Returns `true` if `cell` can be in the line that shows Canvas's posting policy of each
+/// assignment.
 fn is_canvas_remark(cell: &str) -> bool {
     cell.is_empty() || cell == "Muted" || cell.starts_with("Manual Posting")
 }

@@ -13,6 +13,9 @@ use crate::ledger::{Ledger, TestResult};
 use crate::policy::Policy;
 use crate::questions::class::{CommonLoss, Loss};
 
+/// Minimum number of students without a submission that suggests unknown teams.
+const MIN_ABSENT_PARTNERS: usize = 5;
+
 /// The students who get 0 points for the same reason, for example because their work is too late.
 struct ZeroScoreGroup {
     loss: Loss,
@@ -35,7 +38,11 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
     }
     for ZeroScoreGroup { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
         rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
-        if rows.len() < 2 || rows.len() * 2 <= total {
+        // If pairs upload under one name and the teams are unknown, half of the class seems absent.
+        let may_be_partners = loss == Loss::Absent
+            && rows.len() >= MIN_ABSENT_PARTNERS.max(total.div_ceil(3))
+            && policy.students.iter().all(|student| student.group_name.is_none());
+        if !may_be_partners && (rows.len() < 2 || rows.len() * 2 <= total) {
             continue;
         }
         let due = policy.late.as_ref().map(|late| late.due.timestamp());

@@ -56,7 +56,7 @@ impl CommonLoss {
             Loss::Absent => format!(
                 "{affected} of {total} students have no submission. Should these students get 0 \
                  points? If not, check that the download is complete and belongs to this \
-                 assignment."
+                 assignment. If partners submitted for them, pass the teams with `--groups`."
             ),
             Loss::Late => format!(
                 "{affected} of {total} students submitted too late to get any points. Should these \

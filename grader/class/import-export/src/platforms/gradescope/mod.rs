@@ -31,8 +31,8 @@ pub(super) static PLATFORM: Platform = Platform {
 /// Sets the submitters and the submission time of the `uploads` from the metadata in `files`.
 ///
 /// Only the latest submission of each student is used. Removes an upload if all of its submitters
-/// have a later submission. Returns the names of the removed uploads.
-fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<String>> {
+/// have a later submission.
+fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<()> {
     let mut metadata = BTreeMap::new();
     for file in files {
         metadata.extend(metadata::read(file).map_err(|error| {
@@ -54,7 +54,6 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
     }
     let indices = uploads.iter().enumerate().map(|(index, upload)| (upload.name.clone(), index));
     let indices: BTreeMap<PathBuf, usize> = indices.collect();
-    let mut unused = Vec::new();
     let mut superseded = BTreeSet::new();
     for (folder, submission) in metadata {
         let index = indices.get(Path::new(&folder)).copied().unwrap_or_else(|| {
@@ -70,7 +69,6 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
         let had_people = !upload.people.is_empty();
         upload.people.retain(|person| latest[&person.id].0.1 == folder);
         if had_people && upload.people.is_empty() {
-            unused.push(format!("{} (an earlier attempt)", harmless::line(&folder)));
             superseded.insert(upload.name.clone());
         }
         let attempts = upload.people.iter().map(|person| latest[&person.id].1).max();
@@ -84,7 +82,7 @@ fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<St
         }
     }
     uploads.retain(|upload| !superseded.contains(&upload.name));
-    Ok(unused)
+    Ok(())
 }
 
 fn submitters(submission: &ExportEntry) -> Vec<Person> {
