@@ -37,10 +37,13 @@ fn read_teams(source: &Table, was_accepted: bool, list: &Table) -> anyhow::Resul
         "no two students have the same team. Write one line for each member, with the name of the \
          team in a column `team`"
     );
-    if let Some([name, other]) = misspelt_team(source).filter(|_| !was_accepted) {
+    // In Canvas's roster, which nobody types, a student who works alone may have a group.
+    let is_new_and_typed = !was_accepted && source.named("group_name").is_none();
+    let lone = source.groups(names::plain).into_iter().find(|(_, members)| members.len() == 1);
+    if let Some((name, _)) = lone.filter(|_| is_new_and_typed) {
         bail!(
-            "the team `{name}` has only one member, and may be a typo for `{other}`. Correct the \
-             name, or delete the line if the student works alone"
+            "the team `{name}` has only one member, so a partner could lose the team's grade. \
+             Correct the team, or delete the line if the student works alone"
         );
     }
     let students = find_students(source, list);
@@ -70,21 +73,6 @@ fn read_teams(source: &Table, was_accepted: bool, list: &Table) -> anyhow::Resul
         }
     }
     Ok(teams)
-}
-
-/// Returns a team with one member, and another team whose name is at most one typo away. A
-/// different number or last letter, as in `Team A` and `Team B`, is not a typo.
-fn misspelt_team(source: &Table) -> Option<[String; 2]> {
-    let teams = source.groups(names::plain);
-    let label = |key: &str| (key.replace(char::is_alphabetic, ""), key.chars().last());
-    teams.iter().filter(|(_, members)| members.len() == 1).find_map(|(name, _)| {
-        let key = letters_key(name);
-        let other = teams.keys().filter(|other| *other != name).find(|other| {
-            let other_key = letters_key(other);
-            label(&key) == label(&other_key) && strsim::osa_distance(&key, &other_key) <= 1
-        });
-        Some([name.clone(), other?.clone()])
-    })
 }
 
 /// Stores `teams` in `list`. Fails if the list has different teams of its own.

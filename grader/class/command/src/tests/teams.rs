@@ -49,8 +49,8 @@ fn teams_file_with_a_doubtful_line_is_rejected() {
         (TEAMS.replace("bob@", "bbo@"), "line 3 (`bbo@example.edu`) matches nobody"),
         (format!("{TEAMS}ann,B\n"), "line 6 (`ann`) puts the student into a second team"),
         (format!("{TEAMS}eve kim,B\n"), "line 6 (`eve kim`) matches several students"),
-        (format!("{TEAMS}eve,b\n"), "`b` has only one member, and may be a typo for `B`"),
-        (format!("{TEAMS}eve,Pair 1\nkim,Piar 1\n"), "may be a typo for `Piar 1`"),
+        (TEAMS.replacen(",B", ",b", 1), "the team `B` has only one member"),
+        (TEAMS.replacen(",A", ",", 1), "the team `A` has only one member"),
         ("id,team\n31,A\n32,A\n".to_owned(), "none of the students"),
         ("login,team\nann,A\nbob,\n".to_owned(), "no two students have the same team"),
     ] {

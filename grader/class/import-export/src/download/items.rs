@@ -16,7 +16,7 @@ use crate::unpack::refusal::Refusal;
 use crate::unpack::shared::SharedFiles;
 use crate::unpack::workspace::{self, Workspace};
 use crate::unpack::{content, slim};
-use crate::{Error, Result, platforms};
+use crate::{Error, Result, platforms, stored_keys};
 use handin::clutter::is_metadata;
 
 /// Maximum number of top-level files and folders in one download.
@@ -88,10 +88,13 @@ pub(crate) fn list(download: &Path, workspace: &Workspace) -> Result<Vec<Downloa
     let entries = walk::list(&folder, Links::Refused).take(MAX_ITEMS + 1);
     let paths = entries.map(|entry| Ok(entry?.path)).collect::<io::Result<BTreeSet<_>>>();
     let mut paths = paths.map_err(read_error)?;
-    let incomplete = extractions.iter().filter(|(_, extraction)| {
-        extraction.refusal.is_some() || extraction.notes().next().is_some()
-    });
-    paths.extend(incomplete.map(|(name, _)| folder.join(name)));
+    for (name, extraction) in &mut extractions {
+        let has_problem = extraction.refusal.is_some() || extraction.notes().next().is_some();
+        if has_problem && paths.insert(folder.join(name)) {
+            let refusal = Refusal::new(stored_keys::NOT_UNPACKED, "was not unpacked", "");
+            extraction.refusal.get_or_insert(refusal);
+        }
+    }
     if paths.len() > MAX_ITEMS {
         return Err(Error::input(format!(
             "`{shown}` contains more than {MAX_ITEMS} top-level files and folders. Split the \
