@@ -71,7 +71,7 @@ impl LoadedClass {
     pub(crate) fn load(mut plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
         canvas_files::read(&mut plan)?;
         let mut state = ClassState::open(&plan)?;
-        let groups_question = canvas_files::restore_groups(&mut plan, &mut state);
+        canvas_files::keep_teams(&mut plan, &mut state);
         rulings::apply_to_downloads(&plan, &mut state.ledger)?;
         // A preview (`--no-run`) normally does not save the ledger. With `--take-over`, it must
         // save the imported ledger. The instructor passes that flag only once, and the answers from
@@ -96,9 +96,7 @@ impl LoadedClass {
             answers: &state.answers,
         };
         let mut roster = reader.read(plan.list.as_ref())?;
-        for member in roster.members.iter_mut().filter(|member| member.group.is_some()) {
-            member.questions.extend(groups_question.clone());
-        }
+        canvas_files::check_for_forgotten_teams(&plan, &state, &mut roster.members);
         recorder.inboxes = std::mem::take(&mut roster.inboxes);
         recorder.folder.clone_from(&roster.download.folder);
         recorder.has_deadline = plan.late.is_some();

@@ -25,7 +25,7 @@
 //! | [`removed_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
-//! | [`canvas_files`] | Canvas's roster of groups, and its report on late assignments |
+//! | [`canvas_files`] | the teams file, and Canvas's report on late assignments |
 //! | [`other_folders`] | recognizes a download that another grades folder has graded |
 //! | [`record`], [`restore`] | records uploads and commits in the ledger, and restores copies |
 //! | [`earlier_rows`] | matches the students to their rows in an earlier lab |

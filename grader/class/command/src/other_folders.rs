@@ -66,7 +66,7 @@ pub(crate) fn warn_if_unanswered(policy: &Policy, ledger: &Ledger) {
 
 /// Returns the canonical paths of the grades folders beside `default_folder`, and of that folder
 /// itself. Omits the default folders of its shards.
-fn neighbours(default_folder: &Path) -> BTreeSet<PathBuf> {
+pub(crate) fn neighbours(default_folder: &Path) -> BTreeSet<PathBuf> {
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let is_shard = |folder: &Path| {
         name(folder).strip_prefix(&name(default_folder)).is_some_and(|rest| rest.contains("-of-"))

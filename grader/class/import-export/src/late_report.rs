@@ -169,12 +169,6 @@ impl LateReport {
     pub fn students_with_extension(&self) -> Option<String> {
         list_ids(self.students.values().filter(|upload| upload.due.is_some()))
     }
-
-    /// Lists the late students who are not among `members`.
-    pub fn unknown_students(&self, members: &[Member]) -> Option<String> {
-        let known: BTreeSet<String> = members.iter().map(canvas_id).collect();
-        list_ids(self.students.iter().filter(|(id, _)| !known.contains(*id)).map(|entry| entry.1))
-    }
 }
 
 fn list_ids<'a>(uploads: impl Iterator<Item = &'a LateUpload>) -> Option<String> {

@@ -87,8 +87,8 @@ pub(crate) struct IndexFile {
     /// Returns `None` for other names.
     pub(crate) folder_number: fn(&str) -> Option<&str>,
     /// Reads the given index files and adds their information to the uploads. Removes the uploads
-    /// that a later attempt has replaced, and returns their names.
-    pub(crate) apply: fn(&[PathBuf], &mut Vec<Upload>) -> Result<Vec<String>>,
+    /// that a later attempt has replaced.
+    pub(crate) apply: fn(&[PathBuf], &mut Vec<Upload>) -> Result<()>,
 }
 
 /// How a platform identifies a student.

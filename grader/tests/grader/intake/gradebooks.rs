@@ -84,10 +84,9 @@ fn grader_reads_a_canvas_download_and_exports_grades_for_canvas() {
     assert_data_eq!(
         run_for_overview(&dir, "class class.zip --list gradebook.csv", 124),
         str![[r#"
-warning: these students have an upload, but are not in the list `gradebook.csv`: 599 (goneguy). Their uploads are graded anyway. If the students enrolled recently, download the list again
 class.zip: a download from Canvas, with 3 uploads
-gradebook.csv: 5 students, matched to uploads by `ID`; columns that are only copied to the summary: `Section`, `Lab 1 (71)`, `Lab 2 (72)`, `Current Score`
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
+gradebook.csv: 5 students
+the deadline is 2026-12-01 23:59 EST, in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
@@ -170,8 +169,8 @@ fn grader_reads_a_moodle_download_and_exports_grades_for_moodle() {
         str![[r#"
 warning: some versions of Moodle do not import a grade of 0. After the import, check the grades of these students: 14 (Dee Fox)
 class: a download from Moodle, with 2 uploads
-sheet.csv: 4 students, matched to uploads by `Identifier`, then by group; times are read from `Last modified (submission)`; columns that are only copied to the summary: `Grade`, `Maximum grade`, `Last modified (grade)`, `Feedback comments`
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
+sheet.csv: 4 students, 2 teams
+the deadline is 2026-12-01 23:59 EST, in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );
@@ -191,7 +190,7 @@ the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the 
     );
     // The export is updated when a grade changes. The exported grade is capped, because Moodle
     // rejects grades above its maximum.
-    dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");
+    dir.write("ex.csv", "Full name,Bonus\n\"Lee, Ann\",+1\n");
     let asked = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 124);
     let capped = super::review::paste_answer(&dir, &asked, "scale-grades", 0);
     assert!(

@@ -85,7 +85,7 @@ fn grader_ignores_students_who_left_but_rejects_unknown_student_ids() {
 
     write_gradebook(&dir, &["ann", "", "", "dee", "", "fay"].map(|name| (name, "")));
     let text = run_for_output(&dir, &command, 0);
-    assert!(text.contains("left out of the summary: 502 (bob), 503 (cy), 505 (eve)\n"), "{text}");
+    assert!(text.contains("and left out: 502 (bob), 503 (cy), 505 (eve)\n"), "{text}");
     assert_eq!(exported_grades(&dir), "501=3 504=3 506=0");
     dir.write("ex.csv", "id,bonus\nu502,1\nu555,1\n");
     assert!(run_for_output(&dir, &command, 2).contains("cannot apply the exception for `u555`"));

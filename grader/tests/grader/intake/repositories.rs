@@ -65,9 +65,8 @@ fn grader_uses_the_last_on_time_commit_unless_a_late_commit_scores_higher() {
     assert_data_eq!(
         run_for_overview(&dir, "class class --list roster.csv", 0),
         str![[r#"
-class: 3 repositories
-roster.csv: 3 students, matched to uploads by `github_username`
-the deadline is 2026-12-01 23:59 EST. Times without a time zone are read in the zone America/New_York (from the setting `time-zone`)
+roster.csv: 3 students
+the deadline is 2026-12-01 23:59 EST, in the zone America/New_York (from the setting `time-zone`)
 
 "#]]
     );

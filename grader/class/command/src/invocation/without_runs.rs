@@ -31,8 +31,7 @@ pub fn load_class(plan: ClassPlan, may_run: bool) -> Result<LoadedClass> {
             summary::with_rows(plan, roster, roster.members.iter().map(row).collect());
         plan.exports.iter().try_for_each(|importer| importer.export(&blank_summary).map(drop))?;
     }
-    overview::print(plan, roster, &class.state.term)?;
-    overview::warn_about_unused(plan, roster, leavers);
+    overview::print(plan, roster, leavers, &class.state.term)?;
     Ok(class)
 }
 

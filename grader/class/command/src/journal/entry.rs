@@ -74,7 +74,7 @@ impl JournalEntry {
     /// Returns whether the row has a submission. An upload that contains no package does not count
     /// as a submission.
     pub(crate) fn has_work(&self) -> bool {
-        self.row.status != Status::NoSubmission
+        !matches!(self.row.status, Status::NoSubmission | Status::Unreadable)
     }
 
     /// Returns whether the score is a zero that a fault of the grading machine may have caused.

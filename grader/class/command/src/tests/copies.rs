@@ -185,7 +185,7 @@ fn assert_is_converted(class: &TestClass, out: &str) {
     assert!(!names.is_empty() && names.iter().all(|name| name.len() == 64), "{names:?}");
     let points = ["ann", "bob", "cy"].map(|id| class.row(out, id).expect(id).score.points);
     assert_eq!(points.map(|points| points > 0.0), [true, true, false]);
-    assert_eq!(class.row(out, "cy").expect("a row").status, Status::NoSubmission);
+    assert_eq!(class.row(out, "cy").expect("a row").status, Status::Unreadable);
 }
 
 /// Takes over the grades folder `from`, and checks that Bob's first upload is tested.
