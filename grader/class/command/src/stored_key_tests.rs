@@ -329,7 +329,8 @@ const JOURNAL_CASES: &[Case] = &[
         course.adjustment_hashes()
     }),
     ("grace days", |course| {
-        course.write("grader.toml", &format!("{LATE_RULES}grace-days = 1\n[class]\nearlier = []\n"));
+        course
+            .write("grader.toml", &format!("{LATE_RULES}grace-days = 1\n[class]\nearlier = []\n"));
         for name in ["a", "b", "c"] {
             course.add_package(name, 1);
         }
