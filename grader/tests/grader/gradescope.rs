@@ -376,7 +376,7 @@ fn late_penalty_note_omits_the_total_score_when_tests_are_hidden() {
 }
 
 #[test]
-fn run_warns_about_missing_metadata_but_rejects_invalid_metadata() {
+fn run_warns_about_missing_metadata_but_rejects_grace_days_and_invalid_metadata() {
     let dir = TestDir::new();
     let (code, stderr) = grade_late(&dir, "penalty = 10");
     assert!(
@@ -385,6 +385,9 @@ fn run_warns_about_missing_metadata_but_rejects_invalid_metadata() {
                 .contains("no late penalty is applied, because the submission time is unknown"),
         "{stderr}"
     );
+
+    let (code, stderr) = grade_late(&dir, "penalty = 10\ngrace-days = 3");
+    assert!(code == Some(2) && stderr.contains("cannot apply `grace-days`"), "{stderr}");
 
     write_metadata(&dir, "yesterday", &[]);
     let (code, stderr) = grade_late(&dir, "penalty = 10");

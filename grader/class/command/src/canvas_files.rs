@@ -190,7 +190,7 @@ pub(crate) fn check_for_forgotten_teams(
         return;
     }
     let mut folders = other_folders::neighbours(&absolute(&plan.out_folder).unwrap_or_default());
-    folders.extend(state.term.labs.iter().map(|lab| lab.folder.clone()));
+    folders.extend(state.term.other_labs.iter().map(|lab| lab.folder.clone()));
     for folder in folders {
         let other_list = Class::read(&folder).ok().and_then(|class| class.list);
         if let Some(teams) = other_list.and_then(|other| groups::teams_in(&other, &list.table)) {

@@ -100,7 +100,6 @@ pub struct ClassPlan {
     pub(crate) zone_source: &'static str,
     /// The instructor's exceptions for individual students, such as extensions and bonuses.
     pub(crate) exceptions: Exceptions,
-    pub(crate) has_exceptions_file: bool,
     /// Whether a submission that is missing from the download is treated as not submitted, even if
     /// it was graded before (`--accept-missing`).
     pub(crate) accept_missing: bool,
@@ -308,7 +307,6 @@ impl ClassPlan {
             merge: args.merge,
             zone_source,
             maximum: maximum(settings, exceptions.as_ref())?,
-            has_exceptions_file: exceptions.is_some(),
             exceptions: exceptions.unwrap_or_default(),
             accept_missing: args.accept_missing,
             tests,

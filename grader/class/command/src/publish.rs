@@ -32,12 +32,13 @@ pub(crate) struct Publisher<'a> {
 }
 
 /// Returns `true` if `grade` has points, and both `entry` and `grade` refer to the same submission.
+/// Returns `false` if the points in `entry` cannot be computed with the current settings.
 pub(crate) fn is_entry_for_grade(entry: &JournalEntry, grade: &Grade) -> bool {
     let is_same = match grade.package() {
         Some(counted) => entry.digest == counted.work.digest,
         None => !entry.has_work(),
     };
-    is_same && grade.points.is_some()
+    is_same && grade.points.is_some() && entry.can_be_rescored()
 }
 
 impl<'a> Publisher<'a> {
@@ -62,20 +63,19 @@ impl<'a> Publisher<'a> {
 
     /// Writes the reports and the journal entry for `grade`, unless they are already up to date.
     /// `grade` must have points. `new_result` is a test result that is not in the journal yet.
-    /// Returns whether anything was written.
     pub(crate) fn publish(
         &self,
         grade: &'a Grade,
         new_result: Option<&JournalEntry>,
         journal: &mut Journal,
-    ) -> Result<bool> {
+    ) -> Result<()> {
         let out = self.folders.folder();
         removed_rows::bring_back(out, &grade.row)?;
         let grades = &journal.grades;
         let Some(result) =
             self.result_entry(grade, new_result, grades).filter(JournalEntry::can_be_rescored)
         else {
-            return Ok(false);
+            return Ok(());
         };
         let old_entry = grades.get(&grade.row);
         let mut entry = JournalEntry { is_other: false, ..result.clone() };
@@ -85,7 +85,7 @@ impl<'a> Publisher<'a> {
         let old_entry = match old_entry {
             Some(old_entry) if old_entry.is_same_result(&entry) && !result_folder.is_dir() => {
                 if writer.is_current(&entry, &old_entry.marked) {
-                    return Ok(false);
+                    return Ok(());
                 }
                 old_entry
             }
@@ -101,7 +101,7 @@ impl<'a> Publisher<'a> {
         writer.rescore_and_write(&mut entry, &old_entry.row.path)?;
         journal.add(entry)?;
         let _ = fs::remove_dir_all(result_folder);
-        Ok(true)
+        Ok(())
     }
 
     /// Returns the test result of the submission that `grade` is based on, or `None` if that
@@ -199,9 +199,9 @@ impl<'a> Publisher<'a> {
     }
 
     /// Updates a row whose new submission has not been tested yet. Applies the current settings for
-    /// points and hidden tests to the row's previous result. Returns whether anything was written.
-    pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<bool> {
-        let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
+    /// points and hidden tests to the row's previous result.
+    pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<()> {
+        let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(()) };
         removed_rows::bring_back(self.folders.folder(), &grade.row)?;
         let exception = &self.class.policy.students[grade.student].exception;
         let grace_left = entry.row.grace.map_or(0, |days| days.used);
@@ -218,11 +218,11 @@ impl<'a> Publisher<'a> {
             || !entry.has_work()
             || entry.is_unverified_zero()
         {
-            return Ok(false);
+            return Ok(());
         }
         let path = entry.row.path.clone();
         writer.rescore_and_write(&mut entry, &path)?;
-        journal.add(entry).map(|()| true)
+        journal.add(entry)
     }
 
     /// Returns the path of the instructor's report `name` for the row of `grade`. The path is

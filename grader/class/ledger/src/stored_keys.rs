@@ -16,7 +16,7 @@ use crate::questions::deadline::Disagreement;
 pub(crate) const MOST_ARE_ABSENT: &str =
     "have no submission: is the download whole, and is it this assignment's?";
 pub(crate) const MOST_ARE_LATE: &str = "are too late for any points: is `due` right?";
-pub(crate) const MOST_ARE_OUT_OF_TIME: &str = "are out of time: is --submission-time long enough?";
+pub(crate) const OUT_OF_TIME: &str = "are out of time: is --submission-time long enough?";
 pub(crate) const MOST_DO_NOT_BUILD: &str = "do not build: are the starter and [build] this lab's?";
 pub(crate) const MOST_ARE_UNTESTED: &str =
     "implement nothing that is tested: are the suites this lab's?";

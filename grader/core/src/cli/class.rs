@@ -43,10 +43,11 @@ pub struct ClassArgs {
     /// `path` with the path of each submission. Other columns are copied to the summary.
     #[arg(long, env = "GRADER_LIST", value_name = "FILE", hide_env_values = true)]
     pub list: Option<PathBuf>,
-    /// Canvas's roster of a group set, which lists the students' teams
+    /// Table with the students' teams, or `none`
     ///
-    /// Download the roster from the group set's tab under People. `grader` keeps a copy in the
-    /// grades folder, so you need this option again only if the teams change.
+    /// The table needs a column that identifies the student, such as `email`, and a column `team`.
+    /// Leave out students who work alone. Canvas's roster of a group set also works. `grader`
+    /// remembers the file, so you need this option only once for each lab.
     #[arg(long, value_name = "FILE")]
     pub groups: Option<PathBuf>,
 
@@ -83,8 +84,8 @@ pub struct ClassArgs {
     /// Grade this upload or commit for a student
     ///
     /// Copy the value from the output of --explain. SUBMISSION can also be the ID of any commit in
-    /// the student's repository. The late penalty of the chosen submission still applies. `grader`
-    /// remembers your ruling until you withdraw it.
+    /// the student's repository. The ruling also applies to the student's partners. The late
+    /// penalty still applies. `grader` remembers your ruling until you withdraw it.
     #[arg(long = "use", value_name = "STUDENT=SUBMISSION", conflicts_with = "no_run")]
     pub use_submission: Vec<String>,
     /// Do not grade an upload, a commit or a whole download

@@ -215,15 +215,15 @@ fn unused_grace_days_carry_over_to_the_next_lab() {
     dir.write("class/ann/src/lib.rs", &(crate::toolkit::lib_source("good") + "// Lab 2\n"));
     dir.write("grader.toml", &format!("{LATE_SETTINGS}grace-days = 3\n"));
     dir.write("ex1.csv", "id,submitted\nann,2026-12-03 10:00\n");
-    dir.write("ex2.csv", "id,submitted\nann,2026-12-03 10:00\nbob,2026-12-02 10:00\n");
-    let first = "class lab1 --exceptions ex1.csv";
+    dir.write("ex2.csv", "id,submitted\nann,2026-12-03 11:00\nbob,2026-12-02 10:00\n");
+    let first = "class lab1 --exceptions ex1.csv --earlier none";
     let second = "class class --exceptions ex2.csv";
     run_for_output(&dir, first, 0);
     run_for_output(&dir, &format!("{second} --earlier lab1-grades"), 0);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"
-ann||3.6|submitted 2 days late, which uses 1 grace day, and the penalty for the remaining late days is 10 % (submitted 2026-12-03 10:00 EST, due 2026-12-01 23:59 EST)
+ann||3.6|submitted 2 days late, which uses 1 grace day, and the penalty for the remaining late days is 10 % (submitted 2026-12-03 11:00 EST, due 2026-12-01 23:59 EST)
 bob||4.0|submitted 1 day late, which uses 1 grace day (submitted 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST)
 
 "#]]

@@ -25,7 +25,7 @@ use crate::workers::environment::GradeOptions;
 use grader_core::plan::TestPlan;
 use grader_core::plan::submission::Source;
 
-static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
+pub(crate) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
     let test = |id| {
         json!({
             "id": id, "course_name": "", "description": "", "steps": [], "points": 1, "limits": {},

@@ -43,13 +43,12 @@ pub(super) fn needs_runs_message<'a>(ids: impl Iterator<Item = &'a str>) -> Stri
     )
 }
 
-/// Returns the text that is printed before grading starts. It contains the number of submissions,
-/// the run settings, and the number of rows that were `rescored` without running tests.
+/// Returns the text that is printed before grading starts. It contains the number of submissions
+/// and the run settings.
 pub(super) fn opening_message(
     class: &DecidedClass,
     selection: &RowSelection,
     journal: &Journal,
-    rescored: u64,
 ) -> String {
     let is_in_class = |grade: &&Grade| {
         let member = &class.roster.members[grade.student];
@@ -71,24 +70,11 @@ pub(super) fn opening_message(
     if deferred_count > 0 {
         let _ = write!(details, ", {deferred_count} to be graded by a later command");
     }
-    let rescored = match rescored {
-        0 => String::new(),
-        // Do not mention new settings if another grader version graded the class. The points may
-        // have changed because the current version has different scoring rules.
-        count if !class.policy.takes_runs => format!(
-            "recomputed the points of {}, without running any tests\n",
-            plural(count, "submission")
-        ),
-        count => format!(
-            "recomputed the points of {} with the new settings, without running any tests\n",
-            plural(count, "submission")
-        ),
-    };
     let tests = &class.plan.tests;
     let maximum = overview::describe_maximum(&class.policy).unwrap_or_default();
     format!(
         "{maximum}the class has {}{details}; grading uses {} of each test, {} at a time, and \
-         seed {}\n{rescored}",
+         seed {}\n",
         plural(grades.len() as u64, "submission"),
         plural(tests.count, "run"),
         plural(workers::concurrency(tests.jobs) as u64, "submission"),

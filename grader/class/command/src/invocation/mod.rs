@@ -23,13 +23,13 @@ use protocol::Catalogue;
 
 use crate::class::{DecidedClass, LoadedClass};
 use crate::examiner::Examiner;
-use crate::exit::Result;
+use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result};
 use crate::folders::ReportFolders;
 use crate::journal::Journal;
 use crate::redaction::PathRedactor;
 use crate::selection::RowSelection;
 use crate::signals::Interrupt;
-use crate::terminal::ProgressMode;
+use crate::terminal::{self, ProgressMode};
 pub use without_runs::{begin_repairs, load_class, show_questions};
 
 /// The context that one invocation of `grader class` needs to grade a loaded class.
@@ -51,11 +51,27 @@ impl Invocation<'_> {
     /// Grades the submissions that have no grade yet, writes the summary, and returns the exit
     /// code.
     pub fn grade(&self, class: LoadedClass) -> Result<u8> {
-        Ok(self.decide(class)?.rescore()?.prepare_tests()?.run_tests()?.summarize()?.finish())
+        let mut grading = self.decide(class)?;
+        let earlier_scores = grading.rescore()?;
+        grading.prepare_tests()?;
+        let write_error = grading.write_rows();
+        if let Some(text) =
+            earlier_scores.and_then(|old| old.warning(&grading.class, &grading.journal.grades))
+        {
+            terminal::warn(&text);
+        }
+        // Write the rows again, because the new results may raise or remove a question for the
+        // instructor that affects the whole class.
+        let error_code = write_error.or(grading.run_tests()?).or_else(|| grading.write_rows());
+        grading.class.save()?;
+        let is_export_unfinished = grading.write_summary(&mut grading.build_summary()?)?;
+        let is_unfinished = grading.check_unfinished() || is_export_unfinished;
+        let code = error_code.unwrap_or(if is_unfinished { CLASS_UNFINISHED } else { PASSED });
+        Ok(self.interrupt.signal().map_or(code, exit::interrupted))
     }
 }
 
-/// The data that each stage of [`Invocation::grade`] passes on to the next stage.
+/// The data that the stages of [`Invocation::grade`] share.
 struct Grading<'a> {
     invocation: &'a Invocation<'a>,
     class: DecidedClass,

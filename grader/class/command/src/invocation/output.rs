@@ -12,33 +12,18 @@ use crate::terminal::{self, Screen};
 use crate::{grace, removed_rows, summary};
 
 impl Grading<'_> {
-    /// Updates the rows that earlier invocations wrote. Returns the number of rows whose score or
-    /// scoring settings have changed, although their test result is unchanged.
-    pub(super) fn update_rows(&mut self) -> Result<u64> {
+    /// Updates the rows that earlier invocations wrote.
+    pub(super) fn update_rows(&mut self) -> Result<()> {
         let Self { invocation, class, journal, redactor, .. } = self;
         let publisher = Publisher { class, folders: invocation.folders, redactor };
-        let mut rescored = 0;
         for grade in &class.decision.grades {
-            let Some(old_entry) = journal.grades.get(&grade.row).cloned() else { continue };
-            let is_written = match grade.points {
-                Some(_) => publisher.publish(grade, None, journal)?,
-                None => publisher.rescore_outdated(grade, journal)?,
-            };
-            let Some(new_entry) = journal
-                .grades
-                .get(&grade.row)
-                .filter(|new_entry| is_written && new_entry.is_same_result(&old_entry))
-            else {
-                continue;
-            };
-            // Compare the hashes of the settings only within one grader version, because another
-            // version computes a different hash for the same settings.
-            let has_other_settings = journal.other_grader().is_none()
-                && old_entry.marked.len() == new_entry.marked.len()
-                && old_entry.marked[..16] != new_entry.marked[..16];
-            rescored += u64::from(has_other_settings || new_entry.row.score != old_entry.row.score);
+            if grade.points.is_none() {
+                publisher.rescore_outdated(grade, journal)?;
+            } else if journal.grades.get(&grade.row).is_some() {
+                publisher.publish(grade, None, journal)?;
+            }
         }
-        Ok(rescored)
+        Ok(())
     }
 
     /// Writes each row that has a grade and meets one of these conditions:

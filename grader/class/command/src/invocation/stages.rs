@@ -1,5 +1,4 @@
-//! The stages in which a class is graded. The order of the stages affects the grades, so each stage
-//! consumes the value that the previous stage returns.
+//! The stages in which a class is graded. [`Invocation::grade`] runs them in order.
 
 use reports::Shard;
 use runner::shares::Shares;
@@ -8,7 +7,7 @@ use super::full_score::{full_score_of_tests, known_full_score};
 use super::messages::{needs_runs_message, opening_message, warn_of_other_grader};
 use super::{Grading, Invocation};
 use crate::class::{DecidedClass, LoadedClass, TestInfo};
-use crate::exit::{self, CLASS_UNFINISHED, PASSED, Result, Stop};
+use crate::exit::{Result, Stop};
 use crate::journal::{self, GradingParams, Journal};
 use crate::point_changes::EarlierScores;
 use crate::publish::is_entry_for_grade;
@@ -19,41 +18,9 @@ use crate::terminal::{self, Screen};
 use crate::workers::{self, WorkerPool};
 use crate::{checks, merge, regrade, rulings, withdrawal};
 
-/// The grades are computed from the test results in the journal. No row is written yet.
-pub(super) struct Decided<'a>(Grading<'a>);
-
-/// Invalid test results are withdrawn, and the rows of earlier invocations are updated.
-pub(super) struct Rescored<'a> {
-    grading: Grading<'a>,
-    /// The number of rows whose points were recomputed without running tests.
-    recomputed_count: u64,
-    /// The scores before the update, if another version of the grader graded the class.
-    earlier_scores: Option<EarlierScores>,
-}
-
-/// The rows that need no test run are written.
-pub(super) struct ReadyToTest<'a> {
-    grading: Grading<'a>,
-    /// The exit code for the first error that did not stop the invocation.
-    error_code: Option<u8>,
-}
-
-/// The test runs have ended, and their rows are written.
-pub(super) struct Tested<'a> {
-    grading: Grading<'a>,
-    error_code: Option<u8>,
-}
-
-/// The state of the class, its summary and its exports are written.
-pub(super) struct Summarized<'a> {
-    grading: Grading<'a>,
-    error_code: Option<u8>,
-    is_export_unfinished: bool,
-}
-
 impl Invocation<'_> {
     /// Opens the journal, computes the grades, and selects the rows to grade.
-    pub(super) fn decide(&self, mut class: LoadedClass) -> Result<Decided<'_>> {
+    pub(super) fn decide(&self, mut class: LoadedClass) -> Result<Grading<'_>> {
         let full_score = full_score_of_tests(
             &class.plan,
             self.catalogue,
@@ -75,7 +42,7 @@ impl Invocation<'_> {
             let ids = selection.retest_ids.iter().map(String::as_str);
             return Err(Stop::usage(needs_runs_message(ids)));
         }
-        Ok(Decided(Grading { invocation: self, class, journal, redactor, selection }))
+        Ok(Grading { invocation: self, class, journal, redactor, selection })
     }
 
     /// Opens or creates the journal of the class, and adds the results from the `--merge` folders.
@@ -130,91 +97,59 @@ impl Invocation<'_> {
     }
 }
 
-impl<'a> Decided<'a> {
-    /// Withdraws the test results that must be obtained again. Then recomputes the rows that
-    /// earlier invocations wrote.
-    pub(super) fn rescore(self) -> Result<Rescored<'a>> {
-        let Self(mut grading) = self;
-        let Invocation { examiner, catalogue, interrupt, .. } = *grading.invocation;
-        let Grading { class, journal, selection, .. } = &mut grading;
+impl Grading<'_> {
+    /// Withdraws the test results that must be obtained again. Then recomputes the rows that earlier
+    /// invocations wrote. Returns the previous scores if another version of the grader computed them.
+    pub(super) fn rescore(&mut self) -> Result<Option<EarlierScores>> {
+        let Invocation { examiner, catalogue, interrupt, .. } = *self.invocation;
+        let Self { class, journal, selection, .. } = self;
         let time_limit = class.plan.submission_time(catalogue);
         withdrawal::withdraw_results(class, selection, examiner, interrupt, time_limit, journal)?;
         let earlier_scores =
-            (!grading.can_run()).then(|| EarlierScores::from_grades(&grading.journal.grades));
-        let recomputed_count = grading.update_rows()?;
-        Ok(Rescored { grading, recomputed_count, earlier_scores })
+            (!self.can_run()).then(|| EarlierScores::from_grades(&self.journal.grades));
+        self.update_rows()?;
+        Ok(earlier_scores)
     }
-}
 
-impl<'a> Rescored<'a> {
-    /// Checks that the missing tests can run, and prints what will be graded. Then writes the rows
-    /// whose grades are already known.
-    pub(super) fn prepare_tests(self) -> Result<ReadyToTest<'a>> {
-        let Self { mut grading, recomputed_count, earlier_scores } = self;
-        let Grading { invocation, class, journal, selection, .. } = &grading;
-        if !grading.can_run() {
-            warn_of_other_grader(grading.selected_grades(), journal);
-        } else if grading.selected_grades().any(|grade| {
+    /// Checks that the missing tests can run, and prints what will be graded.
+    pub(super) fn prepare_tests(&self) -> Result<()> {
+        let Self { invocation, class, journal, selection, .. } = self;
+        if !self.can_run() {
+            warn_of_other_grader(self.selected_grades(), journal);
+        } else if self.selected_grades().any(|grade| {
             !runs::needed_runs(class, grade, selection.explain_ids.contains(&grade.row)).is_empty()
         }) {
             invocation.examiner.validate_setup(&class.plan, invocation.catalogue)?;
         }
-        Screen::Stdout.print(&opening_message(class, selection, journal, recomputed_count))?;
-        let error_code = grading.write_rows();
-        if let Some(text) =
-            earlier_scores.and_then(|old| old.warning(&grading.class, &grading.journal.grades))
-        {
-            terminal::warn(&text);
-        }
-        Ok(ReadyToTest { grading, error_code })
+        Screen::Stdout.print(&opening_message(class, selection, journal))
     }
-}
 
-impl<'a> ReadyToTest<'a> {
-    /// Tests the selected submissions that have no result, and writes their rows.
-    pub(super) fn run_tests(self) -> Result<Tested<'a>> {
-        let Self { mut grading, mut error_code } = self;
-        if grading.can_run() {
-            let Invocation { examiner, catalogue, folders, interrupt, progress, start, .. } =
-                *grading.invocation;
-            let Grading { class, journal, redactor, selection, .. } = &mut grading;
-            let jobs = class.plan.tests.jobs;
-            let workers = WorkerPool {
-                interrupt,
-                shares: &Shares::new(jobs.total_shares()),
-                time_limit: class.plan.submission_time(catalogue),
-                max_concurrent: workers::concurrency(jobs),
-                deadline: class.plan.deadline.map(|time| start + time),
-            };
-            let runs = JobRunner { examiner, workers, folders, redactor, progress, selection };
-            error_code = error_code.or(runs.run_all(class, journal)?);
+    /// Tests the selected submissions that have no result, and writes their rows. Returns the exit
+    /// code for the first error that did not stop the invocation.
+    pub(super) fn run_tests(&mut self) -> Result<Option<u8>> {
+        if !self.can_run() {
+            return Ok(None);
         }
-        // Write the rows again, because the new results may raise or remove a question for the
-        // instructor that affects the whole class.
-        if error_code.is_none() {
-            error_code = grading.write_rows();
-        }
-        Ok(Tested { grading, error_code })
+        let Invocation { examiner, catalogue, folders, interrupt, progress, start, .. } =
+            *self.invocation;
+        let Self { class, journal, redactor, selection, .. } = self;
+        let jobs = class.plan.tests.jobs;
+        let workers = WorkerPool {
+            interrupt,
+            shares: &Shares::new(jobs.total_shares()),
+            time_limit: class.plan.submission_time(catalogue),
+            max_concurrent: workers::concurrency(jobs),
+            deadline: class.plan.deadline.map(|time| start + time),
+        };
+        JobRunner { examiner, workers, folders, redactor, progress, selection }
+            .run_all(class, journal)
     }
-}
 
-impl<'a> Tested<'a> {
-    /// Saves the state of the class. Then writes the summary and the exports.
-    pub(super) fn summarize(self) -> Result<Summarized<'a>> {
-        let Self { mut grading, error_code } = self;
-        grading.class.save()?;
-        let mut summary = grading.build_summary()?;
-        let is_export_unfinished = grading.write_summary(&mut summary)?;
-        Ok(Summarized { grading, error_code, is_export_unfinished })
-    }
-}
-
-impl Summarized<'_> {
-    /// Returns the exit code. Warns if the time was over before every selected row was graded.
-    pub(super) fn finish(self) -> u8 {
-        let Self { grading, error_code, is_export_unfinished } = self;
-        let Grading { invocation, class, journal, .. } = &grading;
-        let has_ungraded_rows = grading.selected_grades().any(|grade| {
+    /// Returns whether a selected row is not graded or has an open question. Warns if the time was
+    /// over before every selected row was graded.
+    pub(super) fn check_unfinished(&self) -> bool {
+        let Self { invocation, class, journal, .. } = self;
+        let has_ungraded_rows = self.selected_grades().any(|grade| {
             !journal.grades.get(&grade.row).is_some_and(|entry| is_entry_for_grade(entry, grade))
         });
         if has_ungraded_rows
@@ -228,10 +163,7 @@ impl Summarized<'_> {
         // The exit code of a shard ignores unanswered questions for the instructor, so that a job
         // scheduler does not retry the shard. The invocation that merges the shards reports the
         // questions.
-        let has_open_questions = class.plan.shard == Shard::ALL
-            && (is_export_unfinished
-                || grading.selected_grades().any(|grade| !grade.questions.is_empty()));
-        let code = if has_ungraded_rows || has_open_questions { CLASS_UNFINISHED } else { PASSED };
-        invocation.interrupt.signal().map_or_else(|| error_code.unwrap_or(code), exit::interrupted)
+        let has_questions = self.selected_grades().any(|grade| !grade.questions.is_empty());
+        has_ungraded_rows || (has_questions && class.plan.shard == Shard::ALL)
     }
 }

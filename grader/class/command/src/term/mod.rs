@@ -28,8 +28,7 @@ pub(crate) struct Term {
     /// A lab may have several grades folders, and only one of them is used. Maps the name of each
     /// ignored folder to the name of the folder that is used instead.
     pub(crate) duplicates: BTreeMap<String, String>,
-    /// The earlier labs, and the other labs of the course whose grades folders are nearby. Empty if
-    /// the current lab has neither grace days nor exceptions.
+    /// The earlier labs, and the other labs of the course whose grades folders are nearby.
     pub(crate) other_labs: Vec<OtherLab>,
 }
 
@@ -102,9 +101,7 @@ impl Term {
         let exceptions = gradings.swap_remove(0).1.exceptions;
         let stored = StoredTerm { lab_id, due, earlier_labs, grace_before_lab: None, exceptions };
         let mut term = search.into_term(stored)?;
-        if plan.grace_days.is_some() || plan.has_exceptions_file {
-            term.other_labs = nearby::other_labs(&out, &term.stored, &term.labs);
-        }
+        term.other_labs = nearby::other_labs(&out, &term.stored, &term.labs);
         Ok(term)
     }
 }

@@ -138,7 +138,7 @@ fn group_uploads_without_groups_raise_one_question_that_the_roster_settles() {
     let grading = course.grade("@/subs --groups @/groups.csv");
     assert_eq!(grading.exported(), GRADES_OF_PAIRS);
     assert_eq!((grading.feedback().files, grading.feedback().readers), (4, 8));
-    for args in ["@/subs", "@/subs --out @/again --take-over @/subs-grades"] {
+    for args in ["@/subs", "@/subs --regrade --vlevel 1"] {
         assert_eq!(course.grade(args).exported(), GRADES_OF_PAIRS, "{args}");
     }
 }
@@ -247,7 +247,7 @@ fn download_that_is_older_than_a_graded_download_raises_one_question() {
 }
 
 #[test]
-fn earlier_assignment_in_the_late_report_reveals_a_forgotten_or_wrong_option() {
+fn late_report_reveals_that_the_assignment_is_an_earlier_lab() {
     let course = course_with_two_late_uploads();
     course.set(&format!("{LATE}grace-days = 2"));
     let time = "2026-09-19 10:00:00 UTC";
@@ -257,8 +257,8 @@ fn earlier_assignment_in_the_late_report_reveals_a_forgotten_or_wrong_option() {
     course.write("grader.toml", &settings.replace("[class]", "[class]\nassignment = 'Lab 2'"));
     assert_contains(&course.error(WITH_REPORT), "`Lab 2` is 13 days away from the deadline");
     course.write("grader.toml", &settings);
-    assert_contains(&course.grade(WITH_REPORT).question().text, "with `--earlier`");
-    assert_eq!(course.grade("@/subs --earlier none").exported(), "101=80 102=80 103=80");
+    let grading = course.grade(&format!("{WITH_REPORT} --earlier none"));
+    assert_eq!(grading.exported(), "101=80 102=80 103=80");
 }
 
 #[test]

@@ -1,10 +1,17 @@
 //! Tests the reports and the warnings for rows that disappear, return or change.
 
 use std::fmt::Write;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use grader_core::plan::TestPlan;
+use grader_core::plan::submission::Source;
+use reports::Report;
 
 use super::test_class::TestClass;
 use crate::class::{LoadedClass, TestInfo};
-use crate::exit::PASSED;
+use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
+use crate::histories::fake_examiner::{CATALOGUE, FakeExaminer, FakeRuns, run_plan};
 use crate::journal;
 use crate::point_changes::EarlierScores;
 
@@ -125,4 +132,42 @@ fn warning_lists_students_whose_points_changed_after_a_grader_upgrade() {
     let text = warning().expect("a warning");
     assert!(text.ends_with("`--explain ID`\n  bob: was 1 of 1, is now 0.9 of 1"), "{text}");
     assert_eq!(warning(), None);
+}
+
+/// An examiner whose first session runs out of time. Counts the sessions.
+#[derive(Default)]
+struct SlowAtFirst(AtomicUsize);
+
+impl FakeRuns for SlowAtFirst {
+    fn report(&self, source: &Source, plan: &TestPlan) -> Result<Report> {
+        let mut report = FakeExaminer.report(source, plan)?;
+        report.interrupted = self.0.fetch_add(1, Ordering::Relaxed) == 0;
+        Ok(report)
+    }
+}
+
+#[test]
+fn submission_that_ran_out_of_time_is_under_review_until_it_gets_more_time() {
+    let class = TestClass::new("");
+    class.write_package("class/ann", 1, 1);
+    let examiner = SlowAtFirst::default();
+    for (args, expected_code, sessions) in [
+        ("--submission-time 8s", CLASS_UNFINISHED, 1),
+        ("--submission-time 8s", CLASS_UNFINISHED, 1),
+        ("", PASSED, 2),
+        ("--submission-time 1h", PASSED, 2),
+    ] {
+        let code = run_plan(class.plan(args), &examiner).expect(args);
+        assert_eq!((code, examiner.0.load(Ordering::Relaxed)), (expected_code, sessions), "{args}");
+    }
+}
+
+#[test]
+fn default_time_for_a_submission_grows_with_the_planned_runs() {
+    let class = TestClass::new("");
+    for (count, minutes) in [(1, 10), (30, 10), (600, 200)] {
+        let mut plan = class.plan("");
+        plan.tests.count = count;
+        assert_eq!(plan.submission_time(&CATALOGUE), Duration::from_mins(minutes));
+    }
 }

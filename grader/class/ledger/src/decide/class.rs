@@ -80,7 +80,7 @@ fn find_zeros(ledger: &Ledger, policy: &Policy, grades: &[Grade]) -> Vec<ZeroSco
             tested.push((index, loss_without_failed_test(result, policy)));
         }
     }
-    for loss in [Loss::OutOfTime, Loss::Unbuilt, Loss::Untested] {
+    for loss in [Loss::Unbuilt, Loss::Untested] {
         let affected = tested.iter().filter(|(_, row_loss)| *row_loss == Some(loss));
         let rows = affected.map(|(index, _)| *index).collect();
         zeros.push(ZeroScoreGroup { loss, rows, total: tested.len() });
@@ -111,7 +111,7 @@ fn loss_without_failed_test(result: &TestResult, policy: &Policy) -> Option<Loss
     }
     match result.status {
         Status::DoesNotBuild => Some(Loss::Unbuilt),
-        Status::OutOfTime => Some(Loss::OutOfTime),
+        Status::OutOfTime => None,
         _ if tests.any(|test| test.verdict == TestVerdict::Undetermined) => None,
         _ => Some(Loss::Untested),
     }

@@ -12,7 +12,6 @@ use crate::stored_keys;
 pub(crate) enum Loss {
     Absent,
     Late,
-    OutOfTime,
     Unbuilt,
     Untested,
 }
@@ -44,7 +43,6 @@ impl CommonLoss {
         match self.loss {
             Loss::Absent => stored_keys::MOST_ARE_ABSENT,
             Loss::Late => stored_keys::MOST_ARE_LATE,
-            Loss::OutOfTime => stored_keys::MOST_ARE_OUT_OF_TIME,
             Loss::Unbuilt => stored_keys::MOST_DO_NOT_BUILD,
             Loss::Untested => stored_keys::MOST_ARE_UNTESTED,
         }
@@ -62,11 +60,6 @@ impl CommonLoss {
                 "{affected} of {total} students submitted too late to get any points. Should these \
                  students get 0 points? If not, correct `due` in the `[late]` table of \
                  `grader.toml`."
-            ),
-            Loss::OutOfTime => format!(
-                "The submissions of {affected} of {total} students ran out of time before earning \
-                 any points. Should these students get 0 points? If not, increase \
-                 `--submission-time`."
             ),
             Loss::Unbuilt => format!(
                 "The submissions of {affected} of {total} students do not build. Should these \

@@ -135,10 +135,10 @@ pub(crate) fn out_of_time(row: &str, digest: &str) -> TypedDoubt<Completeness> {
              give no points? If not, run the command again with a higher `--submission-time`."
         )
     };
-    let facts = [stored_keys::MOST_ARE_OUT_OF_TIME, &format!("{row} {digest}"), ""];
+    let facts = [stored_keys::OUT_OF_TIME, &format!("{row} {digest}"), ""];
     let doubt = Doubt::new(Topic::Class, &facts, &text("The submission"));
     TypedDoubt::about_missing_work(doubt, "keep-score", "yes, count only the finished tests")
-        .shared_as(&[stored_keys::MOST_ARE_OUT_OF_TIME], &text("The submissions of {} students"))
+        .shared_as(&[stored_keys::OUT_OF_TIME], &text("The submissions of {} students"))
 }
 
 /// Why a student has no hand-graded points.

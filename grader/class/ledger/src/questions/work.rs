@@ -2,10 +2,10 @@
 
 use jiff::Timestamp;
 use reports::class::Topic;
+use reports::score::Score;
 
 use super::{Completeness, TypedDoubt};
 use crate::doubt::{Doubt, Role};
-use crate::stored_keys;
 
 /// The word that the instructor gives to `--answer` to grade a repair instead of the student's
 /// newer work. A repair is a copy of a submission that the instructor has fixed.
