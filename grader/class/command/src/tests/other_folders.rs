@@ -128,13 +128,13 @@ fn exceptions_of_another_lab_apply_only_after_an_answer() {
     for (answer, expected) in
         [("ignore-lines", "101=100 102=90 103=100"), ("apply-lines", "101=50 102=100 103=100")]
     {
-        let course = course_with_exceptions_of_first_lab("", exceptions);
+        let course = course_with_exceptions_of_first_lab("maximum = 80", exceptions);
         let grading = course.grade(SECOND_LAB);
         assert_eq!(grading.exported(), "103=100", "Chloe's extension changes nothing");
         for args in [format!("{SECOND_LAB} {}", grading.answer(answer)), SECOND_LAB.to_owned()] {
             assert_eq!(course.grade(&args).exported(), expected);
         }
-        course.set(&LATE.replace("09-18", "09-04"));
+        course.set(&format!("maximum = 80\n{}", LATE.replace("09-18", "09-04")));
         let first_lab = course.grade("@/lab1 --exceptions @/ex.csv");
         assert_eq!(first_lab.exported(), "101=50 102=100 103=100");
     }
@@ -142,7 +142,7 @@ fn exceptions_of_another_lab_apply_only_after_an_answer() {
 
 #[test]
 fn copied_exception_can_be_deleted_while_a_new_exception_applies() {
-    let course = course_with_exceptions_of_first_lab("", "id,points\n101,40\n");
+    let course = course_with_exceptions_of_first_lab("maximum = 80", "id,points\n101,40\n");
     course.write("ex.csv", "id,points\n101,40\n103,60\n");
     assert_eq!(course.grade(SECOND_LAB).exported(), "102=90 103=75");
     course.write("ex.csv", "id,points\n103,60\n");
