@@ -20,9 +20,6 @@ use crate::plan::ClassPlan;
 use crate::state::ClassState;
 
 const GROUPS_COPY: &str = "copy-of-groups";
-/// The file with the path of the teams file, which is read instead of the copy while it exists. A
-/// relative path starts at the folder that contains the grades folder.
-const GROUPS_PATH: &str = "path-of-groups";
 const LATE_REPORT_COPY: &str = "copy-of-late-report";
 
 /// The paths of the two files, and the content of the report.
@@ -53,12 +50,7 @@ impl CanvasFiles {
         let find_copy =
             |name| folders.clone().map(|folder| folder.join(name)).find(|copy| copy.is_file());
         let copy = find_copy(GROUPS_COPY);
-        let original = || {
-            let record = absolute(find_copy(GROUPS_PATH)?).ok()?;
-            let file = record.ancestors().nth(2)?.join(fs::read_to_string(&record).ok()?);
-            file.is_file().then_some(file)
-        };
-        let groups = groups.or_else(original).or_else(|| copy.clone());
+        let groups = groups.or_else(|| copy.clone());
         let content = |file: Option<&PathBuf>| fs::read(file?).ok();
         Self {
             are_groups_unchanged: content(groups.as_ref()) == content(copy.as_ref()),
@@ -85,15 +77,6 @@ impl CanvasFiles {
                 Stop::usage(format!("cannot copy `{}`: {error}", file.display()))
             })?;
             folders.write_bytes(name, &content)?;
-        }
-        match self.groups.as_ref().and_then(|file| absolute(file).ok()) {
-            Some(file) if file.ends_with(GROUPS_COPY) => {}
-            Some(file) => {
-                let out = absolute(out).unwrap_or_default();
-                let file = file.strip_prefix(out.parent().unwrap_or(&out)).unwrap_or(&file);
-                folders.write_bytes(GROUPS_PATH, file.as_os_str().as_encoded_bytes())?;
-            }
-            None => drop(fs::remove_file(out.join(GROUPS_PATH))),
         }
         Ok(())
     }

@@ -2,7 +2,8 @@
 //! Examples are a wrong folder, a forgotten table, and late penalties without any submission times.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::fs::Metadata;
+use std::path::{Path, PathBuf};
 
 use class_import_export::member::Member;
 use class_import_export::names;
@@ -24,6 +25,9 @@ use crate::publish::is_entry_for_grade;
 /// The download must contain at least one of every `MAX_EXPECTED_PER_FOUND` expected submissions.
 /// If it contains fewer, the instructor probably passed the wrong folder.
 const MAX_EXPECTED_PER_FOUND: usize = 4;
+
+/// The highest number in a name such as `list (1).csv` that is checked.
+const MAX_BROWSER_COPIES: usize = 30;
 
 /// Returns whether the current download contains something from `member` that looks like a
 /// submission, even if it is invalid.
@@ -103,6 +107,7 @@ pub(crate) fn check_graded_are_present(
     let found = graded.clone().filter(|entry| is_present(&entry.row.id));
     let description = format!("submissions that were already graded into `{}`", out.display());
     reject_too_few(found.count(), graded.count(), &plan.download, &description).map_err(|stop| {
+        let stop = stop.with_remedy("each lab needs its own grades folder (`--out`)");
         match ledger.used_downloads().last() {
             Some((index, _)) => stop.with_remedy(&format!(
                 "if the download that was graded before is the wrong one, add `--ignore {}`",
@@ -200,4 +205,24 @@ fn check_any_time_is_known(decision: &Decision, policy: &Policy) -> Result<()> {
         ));
     }
     Ok(())
+}
+
+/// Fails if a browser has saved a newer version of `file` next to it, such as `list (1).csv`.
+pub(crate) fn check_is_newest(file: &Path) -> Result<()> {
+    let modified = |path: &Path| path.metadata().ok().filter(Metadata::is_file)?.modified().ok();
+    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    let stem = stem.rsplit_once('(').map_or(&*stem, |(start, _)| start).trim_end();
+    let extension = file.extension().unwrap_or_default().display();
+    let names = (1..=MAX_BROWSER_COPIES)
+        .flat_map(|number| [" ", ""].map(|gap| format!("{stem}{gap}({number}).{extension}")));
+    let is_newer = |other: &PathBuf| modified(file).is_some() && modified(other) > modified(file);
+    match names.map(|name| file.with_file_name(name)).find(is_newer) {
+        None => Ok(()),
+        Some(newer) => Err(Stop::usage(format!(
+            "`{}` is newer than `{}`, so the grades could be outdated. Replace the old file with \
+             the new file. If the new file is for another lab, give it another name",
+            newer.display(),
+            file.display()
+        ))),
+    }
 }

@@ -260,6 +260,7 @@ impl DecidedClass {
         self.save()?;
         if !self.plan.is_preview {
             self.plan.canvas_files.store(&self.plan.out_folder)?;
+            self.plan.input_paths.save(&self.plan.out_folder)?;
         }
         other_folders::warn_if_unanswered(&self.policy, &self.state.ledger);
         Ok(())

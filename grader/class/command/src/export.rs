@@ -20,6 +20,7 @@ use reports::units::plural;
 use crate::class::DecidedClass;
 use crate::exit::Result;
 use crate::folders::ReportFolders;
+use crate::overview::shown;
 use crate::plan::ClassPlan;
 use crate::terminal::{self, Screen};
 use crate::{feedback, questions};
@@ -192,7 +193,7 @@ fn describe(importer: &Importer, export: &Export, out: &Path) -> String {
         "wrote {} to the column `{}` of `{}`{scaled}. {next_step}",
         plural(export.grades, "grade"),
         export.column,
-        out.join(importer.file()).display(),
+        shown(&out.join(importer.file())),
     )];
     for (reason, ids) in &export.left_out {
         // The questions already list the students who are under review.
@@ -201,11 +202,6 @@ fn describe(importer: &Importer, export: &Export, out: &Path) -> String {
             _ => cut(&ids.join(", ")),
         };
         lines.push(format!("no grade was exported for {students}: {reason}"));
-    }
-    if !export.lowered.is_empty() {
-        let grades = plural(export.lowered.len() as u64, "grade");
-        let students = export.lowered.join(", ");
-        lines.push(format!("importing {} will lower {grades}: {students}", importer.file()));
     }
     if export.has_late_work {
         lines.push(format!(

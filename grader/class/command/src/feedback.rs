@@ -12,6 +12,7 @@ use reports::units::plural;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::ReportFolders;
+use crate::overview;
 use crate::terminal::Screen;
 
 /// Returns the name of the separate CSV file with the grader's comments. That file is needed if
@@ -61,7 +62,7 @@ pub(super) fn print_instructions(
 ) -> Result<()> {
     let mut lines = String::new();
     let button = importer.feedback_button;
-    let path = |file: &str| folders.folder().join(file).display().to_string();
+    let path = |file: &str| overview::shown(&folders.folder().join(file));
     if !feedback.kept_comments.is_empty() {
         let _ = write!(
             lines,

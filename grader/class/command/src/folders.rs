@@ -12,7 +12,8 @@
 //! OUT/canvas.csv, moodle.csv    the grades exported for a platform
 //! OUT/canvas-feedback.zip       the students' reports for Canvas; also moodle-feedback.zip
 //! OUT/moodle-comments.csv       our comments, if moodle.csv would overwrite other comments
-//! OUT/copy-of-groups            the teams file; also path-of-groups and copy-of-late-report
+//! OUT/copy-of-groups            the teams file; also copy-of-late-report
+//! OUT/inputs.json               the paths of these two files and of the student list
 //! OUT/submissions/              unpacked archives and commits
 //! OUT/repairs/, repairs.json    the instructor's repairs, and their metadata
 //! OUT/edits/                    unpacked folders with edits that could not become repairs

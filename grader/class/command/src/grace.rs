@@ -5,7 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::path::Path;
 
+use class_import_export::facts::Facts;
 use class_import_export::member::Member;
 use class_ledger::policy::{GraceDoubt, GraceProblem, GraceSpent};
 use protocol::cut;
@@ -54,7 +56,7 @@ pub(crate) fn used_grace_days(members: &[Member], term: &mut Term) -> Result<Vec
     let member_keys = earlier_rows::member_keys(members);
     doubt_uncounted_labs(&mut histories, &member_keys, term);
     for lab in term.labs.iter().filter(|lab| lab.has_grace_days) {
-        add_days_of_lab(&mut histories, &member_keys, lab, &term::read_summary(&lab.folder)?);
+        add_days_of_lab(&mut histories, members, &member_keys, lab)?;
     }
     let students = members.iter().zip(&histories);
     let balances = students.map(|(member, history)| (member.id.clone(), history.balance(|_| true)));
@@ -93,14 +95,16 @@ fn doubt_uncounted_labs(histories: &mut [GraceHistory], member_keys: &[StudentKe
     }
 }
 
-/// Adds the grace days of each student in the `summary` of `lab` to `histories`. `member_keys`
-/// identifies the students, in the same order as `histories`.
+/// Adds the grace days that each of `members` has used in `lab` to `histories`. `member_keys`
+/// identifies the members.
 fn add_days_of_lab(
     histories: &mut [GraceHistory],
+    members: &[Member],
     member_keys: &[StudentKeys],
     lab: &EarlierLab,
-    summary: &Class,
-) {
+) -> Result<()> {
+    let summary = &term::read_summary(&lab.folder)?;
+    let leavers = Facts::read(&lab.folder, &[] as &[&Path])?.leavers();
     let name = &lab.display_name;
     let doubt = |problem| GraceDoubt {
         lab: lab.folder.file_name().unwrap_or_default().to_string_lossy().into_owned(),
@@ -120,8 +124,12 @@ fn add_days_of_lab(
     } else {
         (summary.waiting > 0).then(|| doubt(GraceProblem::Unfinished))
     };
-    for (history, index) in histories.iter_mut().zip(&matching.students) {
+    for ((history, member), index) in histories.iter_mut().zip(members).zip(&matching.students) {
         let Some(student) = index.map(|index| &students[index]) else {
+            // That lab's last student list may have omitted the student by mistake.
+            if leavers.iter().any(|leaver| !leaver.aliases.is_disjoint(&member.aliases)) {
+                history.doubt = Some(doubt(GraceProblem::UnderReview));
+            }
             history.doubt = history.doubt.take().or(doubt_without_row.clone());
             continue;
         };
@@ -131,6 +139,7 @@ fn add_days_of_lab(
         let (used, extra) = (student.used_days(), student.extra_days());
         history.labs.push(DaysInLab { lab: lab.number, used, extra });
     }
+    Ok(())
 }
 
 /// Returns whether `lab` was graded with outdated grace days for `student`. This happens if the

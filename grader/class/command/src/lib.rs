@@ -24,6 +24,7 @@
 //! | [`snapshot`], [`copies`] | selects and stores copies of submissions |
 //! | [`removed_rows`], [`results`] | the reports for rows that are gone, and for each result |
 //! | [`regrade`] | sets the test results aside for `--regrade` |
+//! | [`input_paths`] | the remembered paths of the student list and other tables |
 //! | [`plan`] | the resolved flags, environment variables and settings |
 //! | [`state`], [`term`] | the stored ledger, answers and `facts.json`, and the earlier labs |
 //! | [`canvas_files`] | the teams file, and Canvas's report on late assignments |
@@ -38,7 +39,7 @@
 //! | [`downloads`] | lists the downloads that were graded |
 //! | [`class`] | a loaded class, and its computed grades |
 //! | [`rulings`] | applies `--use`, `--ignore` and `--withdraw` |
-//! | [`point_changes`] | names the rows whose points differ from another version's |
+//! | [`point_changes`] | names the rows whose points have changed |
 //! | [`graded_version`] | describes which upload or commit was graded |
 //! | [`selection`] | selects the rows that one invocation grades |
 //! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
@@ -79,6 +80,7 @@ pub mod folders;
 mod grace;
 mod grade;
 mod graded_version;
+mod input_paths;
 pub mod invocation;
 pub mod journal;
 mod lock;

@@ -26,12 +26,13 @@ use reports::class::{Class, Platform};
 use crate::canvas_files::CanvasFiles;
 use crate::cli::{self, ClassArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop};
+use crate::input_paths::InputPaths;
 use crate::intake::finder::SubmissionKind;
-use crate::journal;
 use crate::lock::FolderLock;
 use crate::rulings::RulingArgs;
 use crate::settings::Settings;
 use crate::workers::DEFAULT_SUBMISSION_TIME;
+use crate::{checks, journal};
 
 /// The resolved flags and settings of one `grader class` invocation.
 #[derive(Debug)]
@@ -75,6 +76,7 @@ pub struct ClassPlan {
     /// The student list, if one was given or stored by an earlier invocation.
     pub(crate) list: Option<List>,
     pub(crate) canvas_files: CanvasFiles,
+    pub(crate) input_paths: InputPaths,
     /// The class summary that the previous invocation wrote.
     pub(crate) summary: Option<Class>,
     /// The learning platforms to which the grades are exported.
@@ -163,10 +165,12 @@ fn grace_days(
     settings: &Settings,
     has_due: bool,
     earlier_labs: Option<&[PathBuf]>,
+    summary: Option<&Class>,
 ) -> Result<Option<u64>> {
     let days = settings.late.grace_days;
     let needs_days = earlier_labs.is_some_and(|folders| !folders.is_empty())
-        || settings.late.grace_days_per_lab.is_some();
+        || settings.late.grace_days_per_lab.is_some()
+        || summary.iter().flat_map(|class| &class.submissions).any(|row| row.grace.is_some());
     if (days.is_some() && !has_due) || (days.is_none() && needs_days) {
         return Err(Stop::usage(
             "grace days need both `due` and `grace-days` under [late] in grader.toml. Add the \
@@ -241,29 +245,31 @@ impl ClassPlan {
     /// Combines the flags with the settings, and locks the grades folder.
     pub fn new(args: ClassArgs, settings: &Settings) -> Result<Self> {
         reject_student_settings(&args.folder, settings)?;
-        let args = with_defaults(args, settings);
+        let mut args = with_defaults(args, settings);
         let class = &settings.class;
         let pattern = name_pattern(settings)?;
         let seed = args.tests.batch.seed.or(settings.seed);
         let shard = args.shard.validated_shard(seed)?.unwrap_or(Shard::ALL);
         let is_preview = args.tests.no_run && args.repair.is_empty();
-        let (tests, scoring) = tests_and_scoring(args.tests, args.names, settings)?;
         let out = args.out.clone().unwrap_or_else(|| default_out_folder(&args.folder, shard));
+        let lock = FolderLock::acquire(&out)?;
+        let input_paths = InputPaths::complete(&mut args, &out);
+        if !is_preview {
+            crate::export::mark_as_outdated(&out)?;
+        }
+        reject_overlooked_files(&args, settings)?;
+        let (tests, scoring) = tests_and_scoring(args.tests, args.names, settings)?;
         let canvas_files = CanvasFiles::find(
             args.groups,
             args.late_report,
             &[&out].into_iter().chain(&args.merge),
         );
-        let lock = FolderLock::acquire(&out)?;
-        if !is_preview {
-            crate::export::mark_as_outdated(&out)?;
-        }
         let lab = lab_from_settings(settings)?;
         let summary = Class::read(&out).ok();
         let stored_list = || List::from_summary(summary.as_ref()?, &out);
         let list = args.list.as_deref().map(List::read).transpose()?.or_else(stored_list);
-        let input_paths = [&args.list, &args.exceptions, &args.starter.starter];
-        let course_files = course_files(input_paths, settings, &canvas_files, &out);
+        let own_files = [&args.list, &args.exceptions, &args.starter.starter];
+        let course_files = course_files(own_files, settings, &canvas_files, &out);
         let folders = [&out].into_iter().chain(&args.merge);
         let (calendar, zone_source) = resolve_calendar(settings, folders, summary.as_ref())?;
         let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
@@ -271,7 +277,8 @@ impl ClassPlan {
         let exceptions =
             args.exceptions.map(|file| Exceptions::read(&file, &calendar, due)).transpose()?;
         let earlier_labs = earlier_labs(args.earlier, settings);
-        let grace_days = grace_days(settings, due.is_some(), earlier_labs.as_deref())?;
+        let grace_days =
+            grace_days(settings, due.is_some(), earlier_labs.as_deref(), summary.as_ref())?;
         Ok(Self {
             _lock: lock,
             download: args.folder,
@@ -294,6 +301,7 @@ impl ClassPlan {
             list,
             summary,
             canvas_files,
+            input_paths,
             out_folder: out,
             is_out_chosen: args.out.is_some(),
             exports: importers(&args.export),
@@ -419,6 +427,20 @@ fn resolve_time_zone(
         )
     })?;
     Ok((zone, "the time zone that was used when the class was first graded"))
+}
+
+/// Fails if the instructor has saved a file that the command would not read.
+fn reject_overlooked_files(args: &ClassArgs, settings: &Settings) -> Result<()> {
+    let usual = settings.file.as_ref().map(|file| file.path.with_file_name("exceptions.csv"));
+    if let Some(file) = usual.filter(|file| args.exceptions.is_none() && file.is_file()) {
+        return Err(Stop::usage(format!(
+            "the file `{}` would be ignored. Pass the file with `--exceptions`, or set `exceptions` \
+             under [class] in grader.toml. If the file is for another lab, give it another name",
+            file.display()
+        )));
+    }
+    let mut downloads = [&args.folder].into_iter().chain(&args.list).chain(&args.late_report);
+    downloads.try_for_each(|file| checks::check_is_newest(file))
 }
 
 /// Fails if the settings file was found automatically in a subfolder of the submissions folder

@@ -88,17 +88,8 @@ impl Exceptions {
         class_due: Option<&ZonedDateTime>,
     ) -> anyhow::Result<Self> {
         table.reject_late_report()?;
-        // The instructor may have made this table by copying the grader's summary. The column
-        // `score` then contains the computed score, and must not be read as points that the
-        // instructor set. In such a table, accept only the standard headings and not their
-        // synonyms.
-        let is_summary = ["status", "score", "of"]
-            .iter()
-            .all(|name| table.headings.iter().any(|heading| heading == name));
-        let find_column =
-            |column| if is_summary { table.exactly(column) } else { table.first(column) };
-        let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
-        let reason = find_column(Column::Reason);
+        let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(|column| table.first(column));
+        let reason = table.first(Column::Reason);
         let extra_grace_days = table.extra_grace_days();
         let hand_graded = table.hand_graded();
         let used_columns = [submitted, due, points, bonus, extra_grace_days, hand_graded, reason];
@@ -142,7 +133,7 @@ impl Exceptions {
             let reason = Some(harmless::line(located_cell(table, row, reason).1))
                 .filter(|text| !text.is_empty());
             let (ids, has_id) = (id_cells(table, row), table.cell(row, Column::Id).is_some());
-            let due_cell = located_cell(table, row, find_column(Column::Due)).1;
+            let due_cell = located_cell(table, row, table.first(Column::Due)).1;
             let is_due_relative = column::parse_extension(due_cell).is_some();
             let exception = Exception { submitted, due, is_due_relative, points, bonus, reason };
             Ok(ExceptionLine {
@@ -317,7 +308,9 @@ impl<'a> StudentIndex<'a> {
             }
         }
         if matched.is_empty() {
-            let hint = hint(name, self.row_ids.iter().map(String::as_str));
+            // A similar number belongs to an unrelated student.
+            let ids = self.row_ids.iter().filter(|id| id.parse::<u64>().is_err());
+            let hint = hint(name, ids.map(String::as_str));
             let reason = "no student or submission in the class has this ID or name";
             return Err(input_error(&format!(
                 "{reason}{hint}. Use an ID from the column `id` of summary.csv"

@@ -159,8 +159,9 @@ pub fn were_denied(answers: &Answers) -> bool {
 }
 
 /// Asks whether the teams were forgotten, for a class without teams. `teams` are the teams that the
-/// listed `members` had in the grades folder `other_lab`. The question holds the students who have
-/// no upload, although a partner from that lab has one. `is_confirmed` answers the question.
+/// listed `members` had in the grades folder `other_lab`. The question is asked if a student has
+/// no upload, although a partner from that lab has one. It holds all students without an upload.
+/// `is_confirmed` answers the question.
 pub fn ask_about_forgotten_teams(
     members: &mut [Member],
     teams: &[String],
@@ -169,7 +170,7 @@ pub fn ask_about_forgotten_teams(
     answers: &Answers,
 ) {
     let text = format!(
-        "These students have no upload, but their partners from `{other_lab}` have one. This lab \
+        "These students have no upload, and some of them had partners in `{other_lab}`. This lab \
          has no teams. Did each student work alone? If not, pass the teams with `--groups`."
     );
     let meaning = "yes, these students submitted nothing";
@@ -179,12 +180,13 @@ pub fn ask_about_forgotten_teams(
     }
     let uploaders = members.iter().zip(teams).filter(|(member, _)| !member.accounts.is_empty());
     let with_upload: BTreeSet<&String> = uploaders.map(|(_, team)| team).collect();
-    for (member, team) in members.iter_mut().zip(teams) {
+    let has_lost_partner = members.iter().zip(teams).any(|(member, team)| {
         let is_small = teams.iter().filter(|other| *other == team).count() <= MAX_TEAM_SIZE;
-        if member.accounts.is_empty() && !team.is_empty() && is_small && with_upload.contains(team)
-        {
-            answers.choice_or_add_to_open(question.clone(), &mut member.questions);
-        }
+        member.accounts.is_empty() && !team.is_empty() && is_small && with_upload.contains(team)
+    });
+    for member in members.iter_mut().filter(|member| has_lost_partner && member.accounts.is_empty())
+    {
+        answers.choice_or_add_to_open(question.clone(), &mut member.questions);
     }
 }
 

@@ -16,7 +16,7 @@ fn write_groups(dir: &TestDir, bobs_group: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn grader_reads_canvas_files_and_warns_about_likely_mistakes() {
+fn grader_reads_canvas_files_and_catches_likely_mistakes() {
     let dir = dir_with_toolkit();
     let uploads = [("ann_LATE_501_9001_raft", "good"), ("cy_LATE_503_9002_raft", "half")];
     write_files(&dir, &uploads.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
@@ -32,13 +32,13 @@ fn grader_reads_canvas_files_and_warns_about_likely_mistakes() {
     );
     dir.write("ex.csv", "id,hand-graded,submitted\n501,6,\n503,5,2026-11-02 9:00\n");
     let settings = format!("{LATE_SETTINGS}grace-days = 1\n[points]\nmaximum = 10\n");
-    dir.write("grader.toml", &settings.replace("penalty = 10", "penalty = 0.1"));
     let first = format!("{COMMAND} --groups groups.csv --late-report late.csv --earlier none");
+    dir.write("grader.toml", &settings.replace("penalty = 10", "penalty = 0.1"));
+    assert!(run_for_output(&dir, &first, 2).contains("To deduct 10 %, set `penalty = 10`"));
+    dir.write("grader.toml", &settings);
     assert_data_eq!(
-        run_for_overview(&dir, &first, 0),
+        run_for_overview(&dir, &first, 124),
         str![[r#"
-warning: `penalty = 0.1` under [late] deducts only 0.1 % per day. To deduct 10 %, set `penalty = 10`
-warning: Canvas marks the upload of `503` as late, but the exceptions file says that it was submitted on time, at 2026-11-02 09:00 EST. No late penalty applies. If that is a mistake, correct the column `submitted`
 class: a download from Canvas, with 2 uploads
 list.csv: 3 students, 2 teams from groups.csv
 late.csv: late uploads of 1 student for `Lab`
@@ -49,8 +49,8 @@ the lab's maximum is 10 points. The tests give up to 4, which leaves 6 points to
 "#]]
     );
 
-    dir.write("grader.toml", &settings);
-    run_for_output(&dir, COMMAND, 0);
+    assert!(run_for_output(&dir, COMMAND, 124).contains("The platform marks the upload as late"));
+    run_for_output(&dir, &format!("{COMMAND} --answer all=accept"), 0);
     let points: Vec<f64> = read_canvas_export(&dir).1.into_values().collect();
     assert_eq!(points, [9.0, 9.0, 8.0]);
 

@@ -257,7 +257,8 @@ fn export_asks_before_overwriting_a_manually_entered_grade() {
     }
 
     dir.write("ex.csv", "id,points\nbob,40\n");
-    let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv"), 124);
+    let output =
+        run_for_output(&dir, &format!("{command} --exceptions ex.csv --answer all=accept"), 124);
     assert!(output.contains("no grade was exported for bob: the grade is far above"), "{output}");
 }
 

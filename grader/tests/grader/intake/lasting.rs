@@ -117,7 +117,7 @@ fn grader_does_not_assume_that_a_renamed_student_left_the_course() {
 
 #[test]
 #[ignore = "slow"]
-fn export_reports_which_previously_exported_grades_will_be_lowered() {
+fn export_replaces_its_own_earlier_grades_without_a_question() {
     let dir = dir_with_toolkit();
     write_files(&dir, &["ann", "bob"].map(|name| package_files(&format!("class/{name}/"), "good")));
     let call = |points: u8, platform_grade: &str, more: &str, code| {
@@ -126,7 +126,7 @@ fn export_reports_which_previously_exported_grades_will_be_lowered() {
         run_for_output(&dir, &format!("{CANVAS_ARGS} --exceptions ex.csv {more}"), code)
     };
     for (points, platform_grade) in [(1, ""), (2, ""), (3, ""), (4, "1.00"), (4, "3.00")] {
-        assert!(!call(points, platform_grade, "", 0).contains("will lower"));
+        call(points, platform_grade, "", 0);
     }
     // The platform has already shown the later exported grade 3, so the older grade 2 must have
     // been entered by hand.
@@ -139,10 +139,11 @@ fn export_reports_which_previously_exported_grades_will_be_lowered() {
             file("class/bob/final.rs", lib_source("good")),
         ],
     );
-    call(4, "3.00", "", 124);
+    let text = call(4, "3.00", "", 124);
+    assert!(text.contains("these points have changed: bob from 4 to 0\n"), "{text}");
     call(4, "3.00", "--no-run --answer all=accept", 0);
-    let text = call(4, "3.00", "", 0);
-    assert!(text.contains("importing canvas.csv will lower 1 grade: bob from 4 to 0\n"), "{text}");
+    call(4, "3.00", "", 0);
+    assert_eq!(exported_grades(&dir), "501=4 502=0");
 }
 
 #[test]
@@ -163,8 +164,8 @@ fn export_needs_a_separate_confirmation_to_overwrite_manual_grades() {
     let asked = run_for_output(&dir, &accepting, 124);
     paste_answer(&dir, &asked, "keep-grade", 0);
     assert_eq!(exported_grades(&dir), "");
-    let text = paste_answer(&dir, &asked, "replace-grade", 0);
-    assert!(text.contains("will lower 2 grades: ann from 3.5 to 3, bob from 3.7 to 3\n"), "{text}");
+    paste_answer(&dir, &asked, "replace-grade", 0);
+    assert_eq!(exported_grades(&dir), "501=3 502=3");
 }
 
 /// Writes a Moodle worksheet and the matching download. Each entry of `students` is a name, a

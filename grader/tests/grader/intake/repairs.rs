@@ -51,10 +51,7 @@ To undo a repair, delete its folder.
 "#]]
     );
     overwrite_lib(&dir, "repairs/501", "half");
-    assert!(
-        run_for_output(&dir, "class class.zip", 124)
-            .contains("503` is not graded, because none of the repair's files has been edited")
-    );
+    assert!(run_for_output(&dir, "class class.zip", 124).contains("=no-repair"));
     assert!(dir.path("class-grades/repairs/503/cy_503_9003_lab.7z").is_file());
     write_files(&dir, &[package_files("class-grades/repairs/503/lab/", "good")]);
     uploads[3] = zipped_package("dee_504_9005_lab.zip", "half");
@@ -156,8 +153,9 @@ fn grader_saves_edits_that_staff_made_to_unpacked_uploads() {
     // A preview unpacks the new download into the edited folders. It must keep the edits for the
     // next invocation, because it may not record a repair itself.
     run_for_output(&dir, "class class.zip --no-run", 0);
-    let first = run_for_output(&dir, "class class.zip", 124);
-    assert_eq!(first.matches("saved the edited files as a repair").count(), 3, "{first}");
+    let first = run_for_output(&dir, "class class.zip", 2);
+    let both = first.clone() + &run_for_output(&dir, "class class.zip", 124);
+    assert_eq!(both.matches("saved the edited files as a repair").count(), 3, "{both}");
     assert!(
         first.contains("the changes to notes.txt in") && first.contains("class-grades/edits/1")
     );
@@ -176,8 +174,8 @@ fn grader_saves_edits_that_staff_made_to_unpacked_uploads() {
     // A second edit of the unpacked upload does not replace the existing repair.
     overwrite_lib(&dir, "submissions/1/lab.zip", "half");
     assert!(
-        run_for_output(&dir, "class class.zip", 124)
-            .contains("lab.zip` are not graded. The edited files were saved in")
+        run_for_output(&dir, "class class.zip", 2)
+            .contains("lab.zip` cannot be graded. The edited files were saved in")
     );
     assert!(summary_rows(&dir).starts_with("1|Ann|4.0|"));
 }

@@ -113,13 +113,8 @@ error: cannot read the exceptions file `ex.csv`: line 3 is a second exception fo
     assert!(refused.contains("the cell stores 0.85, so it may be a percentage"), "{refused}");
     let accepted =
         "SID;Due Date;Points;Bonus;Note: room\n0017;25/12/2026;;+0,5;\n18;2/12/2026;;;4\n19;;5;;\n";
-    assert_data_eq!(
-        with(accepted, 0),
-        str![[r#"
-warning: the exception for student `cy` gives 5 points, but the maximum score is 4. Check the student's line in the exceptions file
-
-"#]]
-    );
+    assert!(with(accepted, 124).contains("cy: The column `points` of the `--exceptions` file"));
+    run_for_output(&dir, &format!("{command} --exceptions ex.csv --answer all=accept"), 0);
     assert_data_eq!(
         summary_rows(&dir),
         str![[r#"

@@ -117,7 +117,7 @@ impl Course {
         if self.platform == Platform::Gradescope {
             write("class/submission_metadata.yml", &metadata);
         }
-        write("exceptions.csv", &exceptions);
+        write("ex.csv", &exceptions);
         let (lab, points) = (self.lab, self.first_test_points);
         let late = format!("due = '2026-0{lab}-01 23:59'\ntime-zone = 'UTC'\npenalty = 10");
         write("grader.toml", &format!("[late]\n{late}\n[points.tests]\n's/one' = {points}\n"));

@@ -334,7 +334,7 @@ impl History {
             .iter()
             .any(|student| student.timed_upload.is_some() || student.manual_points.is_some())
         {
-            args += " --exceptions exceptions.csv";
+            args += " --exceptions ex.csv";
         }
         args += ["", " --vlevel 1"][self.regrade_count % 2];
         match simulation::try_run_class(&args, &mut self.log) {

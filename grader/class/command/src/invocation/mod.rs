@@ -29,7 +29,7 @@ use crate::journal::Journal;
 use crate::redaction::PathRedactor;
 use crate::selection::RowSelection;
 use crate::signals::Interrupt;
-use crate::terminal::{self, ProgressMode};
+use crate::terminal::ProgressMode;
 pub use without_runs::{begin_repairs, load_class, show_questions};
 
 /// The context that one invocation of `grader class` needs to grade a loaded class.
@@ -52,14 +52,9 @@ impl Invocation<'_> {
     /// code.
     pub fn grade(&self, class: LoadedClass) -> Result<u8> {
         let mut grading = self.decide(class)?;
-        let earlier_scores = grading.rescore()?;
+        grading.rescore()?;
         grading.prepare_tests()?;
         let write_error = grading.write_rows();
-        if let Some(text) =
-            earlier_scores.and_then(|old| old.warning(&grading.class, &grading.journal.grades))
-        {
-            terminal::warn(&text);
-        }
         // Write the rows again, because the new results may raise or remove a question for the
         // instructor that affects the whole class.
         let error_code = write_error.or(grading.run_tests()?).or_else(|| grading.write_rows());

@@ -9,7 +9,7 @@ use crate::exit::{Result, WRITE_FAILED};
 use crate::export::Exports;
 use crate::publish::Publisher;
 use crate::terminal::{self, Screen};
-use crate::{grace, removed_rows, summary};
+use crate::{grace, overview, point_changes, removed_rows, summary};
 
 impl Grading<'_> {
     /// Updates the rows that earlier invocations wrote.
@@ -81,10 +81,12 @@ impl Grading<'_> {
         state.answers.save(&plan.out_folder)?;
         summary::write(summary, folders, plan.html)?;
         let options = Options { width: Screen::Stdout.width(), color: true };
-        let out = folders.folder().display();
+        let out = overview::shown(folders.folder());
+        let changes = plan.summary.as_ref().and_then(|old| point_changes::describe(old, summary));
+        let changes = changes.unwrap_or_default();
         let text = class::to_text(summary, options);
         Screen::Stdout.print(&format!(
-            "\n{text}the reports, summary.csv and summary.json are in `{out}`\n"
+            "\n{text}{changes}the reports, summary.csv and summary.json are in `{out}`\n"
         ))?;
         if let Some(message) = grace::describe_changes(plan, summary) {
             terminal::warn(&message);

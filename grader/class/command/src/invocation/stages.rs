@@ -9,7 +9,6 @@ use super::{Grading, Invocation};
 use crate::class::{DecidedClass, LoadedClass, TestInfo};
 use crate::exit::{Result, Stop};
 use crate::journal::{self, GradingParams, Journal};
-use crate::point_changes::EarlierScores;
 use crate::publish::is_entry_for_grade;
 use crate::redaction::PathRedactor;
 use crate::runs::{self, JobRunner};
@@ -68,6 +67,16 @@ impl Invocation<'_> {
         }
         let out = self.folders.folder();
         if plan.may_regrade && journal::is_outdated(out, &params, plan.seed_given)? {
+            if !plan.accept_missing {
+                let grades = journal::read_grades(out)?;
+                checks::check_graded_are_present(
+                    &roster.members,
+                    &state.ledger,
+                    &grades,
+                    out,
+                    plan,
+                )?;
+            }
             regrade::set_results_aside(out, plan.summary.as_ref())?;
         }
         let mut journal = Journal::open(out, &mut params, plan.seed_given)?;
@@ -99,16 +108,13 @@ impl Invocation<'_> {
 
 impl Grading<'_> {
     /// Withdraws the test results that must be obtained again. Then recomputes the rows that earlier
-    /// invocations wrote. Returns the previous scores if another version of the grader computed them.
-    pub(super) fn rescore(&mut self) -> Result<Option<EarlierScores>> {
+    /// invocations wrote.
+    pub(super) fn rescore(&mut self) -> Result<()> {
         let Invocation { examiner, catalogue, interrupt, .. } = *self.invocation;
         let Self { class, journal, selection, .. } = self;
         let time_limit = class.plan.submission_time(catalogue);
         withdrawal::withdraw_results(class, selection, examiner, interrupt, time_limit, journal)?;
-        let earlier_scores =
-            (!self.can_run()).then(|| EarlierScores::from_grades(&self.journal.grades));
-        self.update_rows()?;
-        Ok(earlier_scores)
+        self.update_rows()
     }
 
     /// Checks that the missing tests can run, and prints what will be graded.

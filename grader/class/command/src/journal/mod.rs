@@ -189,7 +189,7 @@ impl Journal {
         match content.params {
             Some(stored_params) if has_lines && !is_all_unverified => {
                 let advice = "Use the earlier settings. To test the whole class again with the new \
-                              settings, add `--regrade`";
+                              settings, add `--regrade`. For another lab, choose another `--out`";
                 stored_params.check_compatible(params, seed_given, folder, advice)?;
                 journal.params.clone_from(params);
                 journal.grades = grades;
@@ -312,7 +312,7 @@ mod tests {
         assert!(
             count.contains(
                 "count was \"20\", but is now \"50\". Use the earlier settings. To test the \
-                 whole class again with the new settings, add `--regrade`"
+                 whole class again with the new settings, add `--regrade`."
             ),
             "{count}"
         );

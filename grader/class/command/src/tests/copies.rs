@@ -301,7 +301,7 @@ fn regrading_tests_the_class_once_and_keeps_the_old_results() {
     class.run("");
     let old_report = class.read("class-grades/reports/ann/report.json");
     let refusal = run_plan(class.plan("--vlevel 1"), &class).expect_err("other settings");
-    assert!(refusal.message.ends_with("add `--regrade`"), "{refusal:?}");
+    assert!(refusal.message.contains("add `--regrade`"), "{refusal:?}");
     for (args, test_count) in
         [("--regrade", 0), ("--regrade --vlevel 1", 2), ("--regrade --vlevel 1", 0)]
     {

@@ -149,3 +149,17 @@ fn unmarked_team_upload_that_follows_a_late_upload_raises_a_question_about_the_p
         assert_eq!(points(&course.grade(CANVAS)), expected);
     }
 }
+
+#[test]
+fn worksheet_that_lacks_an_earlier_extension_holds_the_late_student() {
+    let extension = "Extension granted until: 2026-09-20 9:00";
+    let course = moodle_course(&[(extension, "19 10:00", ""), (extension, "18 10:00", "")]);
+    assert_eq!(points(&course.grade(MOODLE)), "80 80");
+    let old_sheet = course.read("sheet.csv").replacen(extension, "17 hours late", 1);
+    course.write("sheet.csv", &old_sheet.replace(extension, ""));
+    for _ in 0..2 {
+        assert_eq!(points(&course.grade(MOODLE)), "held 80");
+    }
+    let answer = course.grade(MOODLE).answer("no-extension");
+    assert_eq!(points(&course.grade(&format!("{MOODLE} {answer}"))), "72 80");
+}

@@ -131,6 +131,8 @@ fn passing_the_previous_lab_includes_grace_days_from_all_earlier_labs() {
     assert_contains(&course.overview("t/1", ""), "No earlier lab");
 
     course.write("t/2/grader.toml", &settings("2").replace("grace-days = 3\n", ""));
+    assert_contains(&course.grade("t/2", ""), "need both `due` and `grace-days`");
+    fs::remove_file(course.path("t/2/grades/summary.json")).expect("removed");
     assert_eq!(course.grade("t/2", ""), "1.8: 0 used, 0 left");
     assert_contains(&course.overview("t/3", ""), "are counted: `1/grades`\n");
 

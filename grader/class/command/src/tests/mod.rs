@@ -11,6 +11,7 @@ mod moodle_export;
 mod other_folders;
 mod rows;
 mod rulings;
+mod slips;
 mod teams;
 mod test_class;
 pub(crate) mod test_folder;

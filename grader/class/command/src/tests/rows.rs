@@ -7,13 +7,12 @@ use std::time::Duration;
 use grader_core::plan::TestPlan;
 use grader_core::plan::submission::Source;
 use reports::Report;
+use reports::class::Class;
 
 use super::test_class::TestClass;
-use crate::class::{LoadedClass, TestInfo};
 use crate::exit::{CLASS_UNFINISHED, PASSED, Result};
 use crate::histories::fake_examiner::{CATALOGUE, FakeExaminer, FakeRuns, run_plan};
-use crate::journal;
-use crate::point_changes::EarlierScores;
+use crate::point_changes;
 
 const WITH_LIST: &str = "--out @/grades --list @/list.csv";
 
@@ -115,23 +114,18 @@ fn upload_of_a_newly_formed_team_is_tested_only_once() {
 }
 
 #[test]
-fn warning_lists_students_whose_points_changed_after_a_grader_upgrade() {
+fn output_lists_students_whose_points_changed() {
     let class = TestClass::from_version_1_3();
-    let read_grades = || journal::read_grades(&class.path("grades")).expect("a journal");
-    let warning = || {
-        let earlier_scores = EarlierScores::from_grades(&read_grades());
+    let summary = || Class::read(&class.path("grades")).expect("a summary");
+    let changes = || {
+        let previous = summary();
         class.run("--out @/grades");
-        let loaded = LoadedClass::load(class.plan("--out @/grades"), false).expect("a class");
-        let mut grades = read_grades();
-        let decided =
-            loaded.decide(&mut grades, TestInfo { full_score: 1.0, suites: &[], can_run: false });
-        earlier_scores.warning(&decided.expect("grades"), &grades)
+        point_changes::describe(&previous, &summary())
     };
-    assert_eq!(warning(), None);
+    assert_eq!(changes(), None);
     class.write("grader.toml", &class.read("grader.toml").replace("03-01", "02-27"));
-    let text = warning().expect("a warning");
-    assert!(text.ends_with("`--explain ID`\n  bob: was 1 of 1, is now 0.9 of 1"), "{text}");
-    assert_eq!(warning(), None);
+    assert_eq!(changes().as_deref(), Some("these points have changed: bob from 1 to 0.9\n"));
+    assert_eq!(changes(), None);
 }
 
 /// An examiner whose first session runs out of time. Counts the sessions.

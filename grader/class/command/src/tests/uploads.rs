@@ -78,7 +78,7 @@ fn table_with_values_that_would_be_lost_is_rejected() {
     let course = course_with_two_uploads();
     for (option, table, expected) in [
         ("exceptions", "id,bonus,verlängerung\n11,,2\n", "would be ignored: `verlängerung`"),
-        ("exceptions", "id,status,score,of,bonus\n11,graded,70,80,\n", "`status`, `score`, `of`"),
+        ("exceptions", "id,status,score,of,bonus\n11,graded,70,80,\n", "`status`, `of`"),
         ("exceptions", "id,points\n11,+2\n", "put the number in the column `bonus`"),
         ("list", "id,extention\n11,+2 days\n", "Rename it to `extension`"),
         ("list", "id,team\n11,A\n11,B\n", "lines 2 and 3 give one student different teams"),

@@ -54,8 +54,6 @@ pub struct Export {
     pub scaled: Option<(f64, f64)>,
     /// The IDs of the students who are not in the file, grouped by reason.
     pub left_out: BTreeMap<Omission, Vec<String>>,
-    /// The students whose grade an import will lower, each with both grades.
-    pub lowered: Vec<String>,
     /// The students whose grade the platform will skip if an earlier export has been imported since
     /// the student list was downloaded.
     pub corrected: Vec<String>,
@@ -138,8 +136,8 @@ impl Importer {
                 (Some(listed), _) => return Ok(listed),
             };
             Err(Error::input(format!(
-                "--export {flag}: {reason}. Download this assignment's student list again, and do \
-                 not save the file from a spreadsheet program"
+                "--export {flag}: {reason}. Check that the download and the student list are both \
+                 from this assignment, and do not save the list from a spreadsheet program"
             )))
         };
         sheet.list.lines.iter().map(checked_id).collect()
@@ -183,7 +181,6 @@ impl Importer {
             column: sheet.grade_heading().to_owned(),
             scaled,
             left_out,
-            lowered: checked.lowered,
             corrected: checked.corrected,
             has_late_work: checked.has_late_work,
             questions: checked.questions,

@@ -41,9 +41,6 @@ pub(crate) struct CheckedChanges {
     pub(crate) lines: Vec<Vec<String>>,
     /// The IDs of the students who are omitted from the export, grouped by reason.
     pub(crate) omitted: BTreeMap<Omission, Vec<String>>,
-    /// The students whose new grade is lower than their last exported grade or their grade on the
-    /// platform. Each entry includes both grades.
-    pub(crate) lowered: Vec<String>,
     /// The students whose grade the platform will skip if an earlier export has been imported since
     /// the student list was downloaded.
     pub(crate) corrected: Vec<String>,
@@ -115,10 +112,7 @@ impl CheckedChanges {
         let mut cells = change.line.cells.clone();
         let id = &cells[sheet.id_column];
         let existing = &cells[sheet.grade_column];
-        let is_foreign = self.history.replaces_foreign_grade(sheet, change);
-        let last = self.history.record_grade(id, &change.grade);
-        let mut previous = is_foreign.then_some(existing).into_iter().chain(&last);
-        self.lowered.extend(previous.find_map(|grade| change.describe_decrease(grade)));
+        self.history.record_grade(id, &change.grade);
         let is_new = !is_same_grade(existing, &change.grade);
         let is_unseen = |grade: &String| *grade != change.grade && !is_same_grade(grade, existing);
         if importer.skips_changed_grades
@@ -140,14 +134,6 @@ impl GradeChange<'_> {
         let id = &self.line.id;
         let name = self.rows.iter().find_map(|row| row.name.as_ref()).filter(|name| *name != id);
         name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
-    }
-
-    /// Returns a message with the student and both grades if the new grade is lower than
-    /// `old_grade`.
-    fn describe_decrease(&self, old_grade: &str) -> Option<String> {
-        let from = parse_points(old_grade)?;
-        let to = parse_points(&self.grade)?;
-        (from > to).then(|| format!("{} from {from} to {to}", self.student_label()))
     }
 }
 
@@ -187,13 +173,12 @@ impl ExportHistory {
         self.earlier.get(id).into_iter().flatten().chain(self.last.get(id))
     }
 
-    /// Records that `grade` is exported for the student `id`. Returns the previously exported grade
-    /// if that grade was different.
-    fn record_grade(&mut self, id: &str, grade: &str) -> Option<String> {
-        let last =
-            self.last.insert(id.to_owned(), grade.to_owned()).filter(|last| last != grade)?;
-        self.earlier.entry(id.to_owned()).or_default().push(last.clone());
-        Some(last)
+    /// Records that `grade` is exported for the student `id`.
+    fn record_grade(&mut self, id: &str, grade: &str) {
+        let last = self.last.insert(id.to_owned(), grade.to_owned());
+        if let Some(last) = last.filter(|last| last != grade) {
+            self.earlier.entry(id.to_owned()).or_default().push(last);
+        }
     }
 
     /// Returns `true` if `change` would overwrite a grade that did not come from the grader, such

@@ -196,7 +196,7 @@ pub(crate) fn deadlines(
     let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| parse_extension(text)).collect();
     for ((place, text), span) in cells.iter().zip(&spans) {
         ensure!(
-            span.is_some() || !text.starts_with('+'),
+            span.is_some() || !(text.starts_with('+') || text.len() < 4 && !is_blank(text)),
             "{place}: expected an extension such as `+2 days` or `+36 hours`, but found {text:?}"
         );
     }
@@ -216,15 +216,15 @@ pub(crate) fn deadlines(
     Ok(times)
 }
 
-/// Parses the length of a deadline extension, such as `+2 days` or `36h`. A bare number means days,
-/// because a spreadsheet turns `+2` into `2`.
+/// Parses the length of a deadline extension, such as `+2 days` or `36h`. A number without a unit
+/// is rejected, because it may be the decimals of the previous cell, as in `16,5`.
 pub(crate) fn parse_extension(text: &str) -> Option<Span> {
     let text = text.trim_start_matches(['\'', '=']).trim_start_matches('+').trim_start();
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
     let number = number.parse::<i64>().ok().filter(|number| *number < 1000)?;
     match unit.trim().to_lowercase().trim_end_matches('s') {
-        "" | "d" | "day" => Some(Span::new().days(number)),
+        "d" | "day" => Some(Span::new().days(number)),
         "h" | "hr" | "hour" => Some(Span::new().hours(number)),
         "w" | "week" => Some(Span::new().weeks(number)),
         _ => None,

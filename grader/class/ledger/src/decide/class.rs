@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::TestVerdict;
 use reports::class::{Question, Status, Topic};
 
+use super::class_facts::ClassFacts;
 use crate::doubt::{Doubt, ForMany, id_of_all};
 use crate::grade::Grade;
 use crate::ledger::{Ledger, TestResult};
@@ -29,7 +30,12 @@ struct ZeroScoreGroup {
 /// Looks for signs of a mistake that affects the whole class, such as a wrong deadline. Adds each
 /// possible mistake to the affected `grades` as a [`Doubt`], which the instructor may be asked
 /// about.
-pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [Grade]) {
+pub(super) fn check_whole_class(
+    ledger: &Ledger,
+    policy: &Policy,
+    facts: &ClassFacts,
+    grades: &mut [Grade],
+) {
     for Grade { questions, .. } in grades.iter_mut() {
         // The time of an upload cannot be checked until its owners are known.
         if questions.iter().any(|question| question.topic == Topic::Student) {
@@ -37,6 +43,10 @@ pub(super) fn check_whole_class(ledger: &Ledger, policy: &Policy, grades: &mut [
         }
     }
     for ZeroScoreGroup { loss, mut rows, total } in find_zeros(ledger, policy, grades) {
+        // The question about the platform's deadline already covers a wrong deadline.
+        if loss == Loss::Late && facts.disagreement.is_some() {
+            continue;
+        }
         rows.retain(|index| grades[*index].adjustment.by_hand.is_none());
         // If pairs upload under one name and the teams are unknown, half of the class seems absent.
         let may_be_partners = loss == Loss::Absent

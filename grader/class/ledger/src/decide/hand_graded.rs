@@ -3,10 +3,13 @@
 //! A team's document is graded once, so a student without points gets the points of the partners.
 //! Points that are missing do not silently count as 0.
 
+use std::collections::BTreeSet;
+
 use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::penalty::HandGraded;
-use crate::policy::Student;
+use crate::policy::{Student, UNKNOWN_FULL_SCORE};
+use crate::questions::class::Groups;
 use crate::questions::points::{self, ManualGrade, MissingPoints};
 
 impl<'a> Scenario<'_, 'a> {
@@ -23,6 +26,14 @@ impl<'a> Scenario<'_, 'a> {
             [points] => Some(HandGraded { points, is_same_for_team: true }),
             _ => own.map(|points| HandGraded { points, is_same_for_team: false }),
         };
+        let uploads = accounts.iter().filter_map(|account| self.row.current_upload(account));
+        let digests: BTreeSet<&str> = uploads.map(|upload| upload.digest()).collect();
+        if of_team.len() > 1 && digests.len() > 1 {
+            let doubt = points::partners_look_separate(&Vec::from_iter(digests));
+            if self.choose(doubt) == Groups::Tutorials {
+                self.hand_graded = None;
+            }
+        }
     }
 
     /// Returns the students who made the work in `accounts` that can be graded for this row.
@@ -44,8 +55,8 @@ impl<'a> Scenario<'_, 'a> {
     /// hand-graded points. Also records one if the student has more points than that part is worth.
     pub(super) fn check_hand_graded(&mut self, counted: Option<&Counted>) {
         let (row, policy) = (self.row, self.row.policy);
-        let worth = policy.lab_maximum() - policy.full_score;
-        if let Some(part) = self.hand_graded.filter(|_| worth > 0.0)
+        let worth = (policy.lab_maximum() - policy.full_score).max(0.0);
+        if let Some(part) = self.hand_graded.filter(|_| policy.full_score < UNKNOWN_FULL_SCORE)
             && self.is_mistyped("hand-graded", part.points, worth)
         {
             self.hand_graded = Some(HandGraded { points: 0.0, ..part });

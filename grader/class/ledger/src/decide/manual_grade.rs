@@ -5,7 +5,7 @@ use super::scenario::Scenario;
 use crate::grade::Counted;
 use crate::hand_in::HandIn;
 use crate::policy::UNKNOWN_FULL_SCORE;
-use crate::questions::points::{self, ExcessPoints, ManualGrade, ManualScale};
+use crate::questions::points::{self, ExcessPoints, ManualGrade, ManualScale, MissingPoints};
 use crate::stored_keys;
 
 impl Scenario<'_, '_> {
@@ -22,6 +22,15 @@ impl Scenario<'_, '_> {
             if self.choose(doubt) == ManualGrade::Outdated {
                 return None;
             }
+        }
+        // Points that fit into the hand-graded part may have been entered in the wrong column.
+        if !row.policy.has_hand_graded_column
+            && points > 0.0
+            && points <= row.policy.lab_maximum() - row.policy.full_score
+            && self.choose(points::no_hand_graded_points(&row.id, digest, row.policy))
+                == MissingPoints::NotEnteredYet
+        {
+            return None;
         }
         let points = self.scale_to_maximum(points);
         (!self.is_mistyped("points", points, row.policy.lab_maximum())).then_some(points)

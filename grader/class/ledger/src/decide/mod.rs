@@ -74,7 +74,7 @@ pub fn decide(ledger: &Ledger, policy: &Policy) -> Decision {
     for student in 0..policy.students.len() {
         grades.extend(grade_student(ledger, policy, &facts, student));
     }
-    class::check_whole_class(ledger, policy, &mut grades);
+    class::check_whole_class(ledger, policy, &facts, &mut grades);
     let shared = class::share_questions(&mut grades);
     let assignment_doubt = downloads::doubt_about_assignment(ledger, policy);
     wrong_inputs::check(ledger, policy, assignment_doubt.as_ref(), &mut grades);

@@ -49,7 +49,7 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
     let lab = &cause.display_name;
     let reason = match cause.problem {
         GraceProblem::UnderReview => {
-            format!("the student's grade in the earlier lab `{lab}` is outdated or under review")
+            format!("the student's grade in the lab `{lab}` is outdated, left out or under review")
         }
         GraceProblem::Unfinished => format!("the earlier lab `{lab}` is not completely graded"),
         GraceProblem::NotCounted => {
@@ -64,7 +64,7 @@ pub(crate) fn count_is_uncertain(student: &str, cause: &GraceDoubt) -> TypedDoub
         GraceProblem::NotCounted => "pass the previous lab's grades folder with `--earlier`",
         GraceProblem::UnmatchedRows => "grade both labs with a student list (`--list`)",
         GraceProblem::UnderReview | GraceProblem::Unfinished => {
-            "run that lab's `grader class` command again, and answer its questions"
+            "grade that lab again with its complete student list, and answer its questions"
         }
     };
     let text = format!(

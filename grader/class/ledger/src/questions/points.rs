@@ -2,6 +2,7 @@
 
 use reports::class::{Question, Topic};
 
+use super::class::Groups;
 use super::{Completeness, TypedDoubt};
 use crate::doubt::{ACCEPT, Doubt, Role};
 use crate::policy::Policy;
@@ -42,12 +43,22 @@ pub(crate) fn upload_changed_after_hand_grading(
     row: &str,
     digest: &str,
 ) -> TypedDoubt<ManualGrade> {
-    let text = "The upload has changed since you entered its hand-graded points. Do the points also \
-                apply to the new upload? If not, change `hand-graded` in the `--exceptions` file.";
+    let text = "The graded upload has changed since you entered the hand-graded points. Do the \
+                points still apply? If not, change `hand-graded` in the `--exceptions` file.";
     TypedDoubt::new(Doubt::new(Topic::Exception, &["hand-graded upload", row, digest], text))
         .with_possibility(ManualGrade::Outdated, Role::IfDifferent)
         .with_accept(ManualGrade::Applies, "same-points", "yes, keep the hand-graded points")
         .shared_as(&["hand-graded upload"], text)
+}
+
+/// Creates the question for partners who have different hand-graded points, and who uploaded the
+/// different works `digests`. The teams may be those of another lab.
+pub(crate) fn partners_look_separate(digests: &[&str]) -> TypedDoubt<Groups> {
+    let text = "These partners uploaded different work, and have different hand-graded points. Are \
+                they a team in this lab? If not, correct the teams.";
+    TypedDoubt::new(Doubt::new(Topic::Exception, &[&["separate"], digests].concat(), text))
+        .with_possibility(Groups::Tutorials, Role::IfDifferent)
+        .with_accept(Groups::Teams, "one-team", "yes, grade one upload for all of them")
 }
 
 /// Whether a manual grade keeps its points or is scaled, after the maximum score has changed.
@@ -116,7 +127,8 @@ pub(crate) fn above_maximum(
     let text = |students: &str| {
         format!(
             "The column `{column}` of the `--exceptions` file gives {students} more than the \
-             possible {maximum} points. Is that extra credit? If not, correct the file."
+             possible {maximum} points. Is that extra credit? If not, correct the file, or \
+             `maximum` under [points] in grader.toml."
         )
     };
     let facts = ["above maximum", row, column, &points.to_string()];

@@ -268,6 +268,18 @@ impl TimedUpload<'_> {
             )
     }
 
+    /// Creates the question for an upload that the platform marks as late, although the exceptions
+    /// file has a `time` before the deadline.
+    pub(crate) fn cancels_late_mark(self, time: &ZonedDateTime) -> TypedDoubt<TimeSource> {
+        let text = "The platform marks the upload as late, but `submitted` in the `--exceptions` file \
+                    is before the deadline. Is that time correct? If not, correct the file.";
+        let facts = ["cancelled mark", self.row, &stored_keys::submitted_time(time)];
+        TypedDoubt::new(Doubt::new(Topic::Late, &facts, text))
+            .with_possibility(TimeSource::Download, Role::IfDifferent)
+            .with_accept(TimeSource::List, "on-time", "yes, apply no late penalty")
+            .shared_as(&["cancelled mark"], text)
+    }
+
     /// Creates the question for an upload that the course platform marks as late without reporting
     /// a time. `is_late` is false if `grader` assumes that the upload is on time, because the
     /// student has an extension.
@@ -305,8 +317,8 @@ impl TimedUpload<'_> {
     /// uploads have a time.
     pub(crate) fn missing_time_question(self) -> TypedDoubt<Arrival> {
         let text = "The submission time of this upload is unknown, although other uploads have a \
-                    time. Was the upload on time? If not, set `submitted` in the `--exceptions` \
-                    file.";
+                    time. Was the upload on time? If not, download the student list again, or set \
+                    `submitted` in the `--exceptions` file.";
         let doubt = self.doubt(Topic::Late, &TimeFacts::NoTime, text);
         arrival(doubt, "on-time", "yes, treat the upload as on time").shared_as(
             &["no-time"],

@@ -278,12 +278,14 @@ fn answers_to_the_former_questions_about_deadlines_keep_their_effect() {
         class.upload("a", at(-1));
         class.students[0].exception.due = Some(zoned(-5));
         class.students[0].listing.due = Some(zoned(5));
+        store_old_answer(class, "88ce2f83");
     };
     let exception_and_due_column: SetUp = |class| {
         class.upload("a", at(-1));
         class.students[0].exception.due = Some(zoned(-5));
         class.set_status(|status| status.is_submitted = true);
         class.each_student(|student| student.listing.due = Some(zoned(5)));
+        store_old_answer(class, "88ce2f83");
     };
     let earlier_in_list: SetUp = |class| {
         class.upload("a", at(-1));

@@ -197,7 +197,6 @@ wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. After the g
 13: Grade: 75 of 100. Report: 0 of 1 points for the tests shown in this report, graded. [grader 3caada]
 14: - ill,
   excused
-importing moodle.csv will lower 1 grade: ann from 90 to 75
 the existing comments in Moodle are not replaced for these students: bob (the comment was edited by hand and is now out of date), 14. To add the comments for the other students, import `class-grades/moodle-comments.csv` before you import the grades
 wrote feedback for 4 students to `class-grades/moodle-feedback.zip`. After the grades, upload it with "Upload multiple feedback files in a zip"
 

@@ -7,11 +7,12 @@ use class_ledger::policy::SubmissionStatus;
 use jiff::SignedDuration;
 
 /// The status remarks that do not affect a grade.
-const IGNORED_REMARKS: [&str; 12] = [
+const IGNORED_REMARKS: [&str; 13] = [
     "No submission",
     "Submission changes not allowed",
     "Graded",
     "follow up submission received",
+    "follow-up submission received",
     "resubmitted",
     "Not marked",
     "In marking",

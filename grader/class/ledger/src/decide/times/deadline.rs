@@ -6,7 +6,7 @@ use super::platform_deadline::differ;
 use crate::decide::scenario::Scenario;
 use crate::doubt::id_of;
 use crate::penalty::{Timing, When};
-use crate::questions::deadline::{Disagreement, DueSource};
+use crate::questions::deadline::{Disagreement, DueSource, lost_extension};
 use crate::questions::grace::{self, GraceCount, GraceUsed};
 use crate::questions::times::TimedUpload;
 use crate::stored_keys::{self, TimeFacts};
@@ -45,6 +45,7 @@ impl<'r> Scenario<'r, '_> {
             self.settle_class_deadline(late, latest);
             self.settle_own_deadline(late, latest);
             self.doubt_early_exception(late, latest);
+            self.doubt_lost_extension();
         }
     }
 
@@ -125,6 +126,22 @@ impl<'r> Scenario<'r, '_> {
             && self.choose(upload.has_early_exception(early, &late.due)) == DueSource::Course
         {
             self.deadline.due = None;
+        }
+    }
+
+    /// Handles a list from the platform that lacks an extension which an earlier list had.
+    fn doubt_lost_extension(&mut self) {
+        const STATEMENT: &str = "extension";
+        let row = self.row;
+        let Some(status) = &row.student.listing.status else { return };
+        if status.has_extension {
+            self.subject_of(STATEMENT.to_owned(), "");
+        } else if row.ledger.subject_of(row.student, STATEMENT).is_some()
+            && row.exception.due.is_none()
+            && self.choose(lost_extension(&row.id)) == DueSource::Platform
+        {
+            // The end of the extension is unknown. This scenario only shows if lateness matters.
+            self.deadline.late = None;
         }
     }
 }

@@ -57,6 +57,14 @@ impl<'r, 'a> Scenario<'r, 'a> {
             if let Some(listed) = stated.listed.filter(|_| stated.excepted.is_none()) {
                 self.compare_with_download(upload, by_platform, listed, stated);
             }
+            // The instructor may have waived the penalty, or mistyped the date.
+            if let Some(excepted) = stated.excepted.filter(|excepted| **excepted <= late.due)
+                && by_platform == When::MarkedLate
+                && self.choose(self.timed_upload(upload, stated).cancels_late_mark(excepted))
+                    == TimeSource::Download
+            {
+                upload.when = by_platform;
+            }
             if hand_in.work().is_package() || self.hand_graded.is_some() {
                 self.doubt_unknown_time(upload, stated, late);
             }

@@ -104,6 +104,7 @@ impl<'a> Scenario<'_, 'a> {
             return;
         }
         if !upload.is_excepted && stated.status.is_some() && self.is_backdated(upload, time) {
+            self.tie_time_to_upload(upload, time, stated);
             let doubt = self.timed_upload(upload, stated).earlier_time_question(time);
             let arrival = self.choose(doubt);
             upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
@@ -175,11 +176,17 @@ impl<'a> Scenario<'_, 'a> {
 
     /// Returns whether `time` is before all times that earlier student lists had for `upload`. A
     /// platform never moves a time back, so the current list is then probably outdated.
-    fn is_backdated(&self, upload: &Candidate<'a>, time: &ZonedDateTime) -> bool {
+    fn is_backdated(&mut self, upload: &Candidate<'a>, time: &ZonedDateTime) -> bool {
         let statements = self.row.ledger.statements.get(&self.row.student.id).into_iter().flatten();
         let about_upload = statements.filter(|(_, subject)| *subject == upload.digest());
         let times = about_upload.filter_map(|(key, _)| Some(ListedTime::parse(key)?.written));
-        times.min().is_some_and(|earliest| time.datetime() < earliest)
+        // Record the finding, because `time` will be the earliest time in the next invocation.
+        let finding = format!("backdated {}", time.datetime());
+        if times.min().is_some_and(|earliest| time.datetime() < earliest) {
+            self.subject_of(finding, upload.digest());
+            return true;
+        }
+        self.row.ledger.subject_of(self.row.student, &finding).is_some()
     }
 
     /// Returns the earliest time that the student list has ever had for the work `digest`, if that
