@@ -138,13 +138,8 @@ pub fn render(row: &Row, options: Options) -> String {
         }
     };
     let name = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-    add(
-        0,
-        &format!(
-            "{}{name}: {} of {} points, {}",
-            row.id, row.score.points, row.score.of, row.status
-        ),
-    );
+    let Row { id, score, status, .. } = row;
+    add(0, &format!("{id}{name}: {} of {} points, {status}", score.points, score.of));
     row.reason.iter().for_each(|reason| add(2, reason));
     row.grace.iter().for_each(|grace| add(2, &grace.to_string()));
     row.questions.iter().for_each(|question| add(2, &format!("open question: {}", question.text)));

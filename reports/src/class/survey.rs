@@ -67,17 +67,13 @@ impl Survey {
                 continue;
             };
             for test in report.tests().filter(|test| is_failed(test)) {
-                let entry = Affected { row, test: test.id.clone(), failed: test.failed };
-                add_affected(&mut tests, test.id.clone(), (&test.id, &test.description), entry);
+                let new_test = || Common::new(&test.id, &test.description);
+                tests.entry(test.id.clone()).or_insert_with(new_test).add(row, test, test.failed);
                 for failure in test.failures.iter().filter(|group| !group.kind.says_nothing()) {
-                    let entry = Affected { row, test: test.id.clone(), failed: failure.runs };
                     let message = failure.full_message();
-                    let common = add_affected(
-                        &mut failures,
-                        failure_key(failure),
-                        (&failure.title(), &message),
-                        entry,
-                    );
+                    let new_failure = || Common::new(&failure.title(), &message);
+                    let common = failures.entry(failure_key(failure)).or_insert_with(new_failure);
+                    common.add(row, test, failure.runs);
                     if failure.property.is_none() && shape(&common.note) != shape(&message) {
                         common.note.truncate(expected_part(&common.note).len());
                     }
@@ -88,6 +84,20 @@ impl Survey {
             tests: sort_by_most_affected(tests),
             failures: sort_by_most_affected(failures),
             unread,
+        }
+    }
+}
+
+impl Common {
+    fn new(what: &str, note: &str) -> Self {
+        Self { what: what.to_owned(), note: note.to_owned(), affected: Vec::new() }
+    }
+
+    /// Counts `failed` runs of `test` for the submission with the index `row`.
+    fn add(&mut self, row: usize, test: &TestReport, failed: u64) {
+        match self.affected.last_mut().filter(|last| last.row == row) {
+            Some(last) => last.failed += failed,
+            None => self.affected.push(Affected { row, test: test.id.clone(), failed }),
         }
     }
 }
@@ -106,26 +116,6 @@ fn failure_key(failure: &FailureGroup) -> FailureKey {
 fn expected_part(message: &str) -> &str {
     let end = [";", ". "].iter().filter_map(|separator| message.find(separator)).min();
     &message[..end.unwrap_or(message.len())]
-}
-
-/// Adds the affected submission `entry` to the group with `key`, and returns the group. A new group
-/// is created with the given `label` and `note`.
-fn add_affected<'a, K: Ord>(
-    groups: &'a mut BTreeMap<K, Common>,
-    key: K,
-    (label, note): (&str, &str),
-    entry: Affected,
-) -> &'a mut Common {
-    let common = groups.entry(key).or_insert_with(|| Common {
-        what: label.to_owned(),
-        note: note.to_owned(),
-        affected: Vec::new(),
-    });
-    match common.affected.last_mut().filter(|last| last.row == entry.row) {
-        Some(last) => last.failed += entry.failed,
-        None => common.affected.push(entry),
-    }
-    common
 }
 
 fn sort_by_most_affected<K>(groups: BTreeMap<K, Common>) -> Vec<Common> {
