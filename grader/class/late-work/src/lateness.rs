@@ -17,11 +17,9 @@ pub struct Late {
     penalty_per_day: f64,
 }
 
-/// The number of late days and the resulting penalty for one submission.
+/// The late penalty for one submission.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lateness {
-    /// Number of days that the submission was late, if known.
-    pub(crate) days: Option<u64>,
     /// The fraction of the submission's points that is deducted, from 0 to 1.
     pub off: f64,
     /// A one-line explanation of the lateness and the penalty, if there is anything to report.
@@ -39,18 +37,14 @@ impl Late {
         days: Option<u64>,
         penalty: Option<f64>,
     ) -> Result<Option<Self>> {
-        match due {
-            Some(due) => Ok(Some(Self {
-                due,
-                max_days: days,
-                penalty_per_day: penalty.unwrap_or(0.0) / 100.0,
-            })),
-            None if days.is_none() && penalty.is_none() => Ok(None),
-            None => Err(Error::input(
+        if due.is_none() && (days.is_some() || penalty.is_some()) {
+            return Err(Error::input(
                 "the `[late]` table in `grader.toml` sets `days` or `penalty`, but no deadline. \
                  Add the deadline, for example `due = \"2026-03-01 23:59\"`",
-            )),
+            ));
         }
+        let penalty_per_day = penalty.unwrap_or(0.0) / 100.0;
+        Ok(due.map(|due| Self { due, max_days: days, penalty_per_day }))
     }
 
     /// Returns the lateness of a submission that was made at `time` and has no extension.
@@ -89,7 +83,7 @@ impl Late {
             _ if off == 0.0 => Some(late_text),
             _ => Some(format!("{late_text}, so the late penalty is {}", percent(off))),
         };
-        Lateness { days: Some(days), off, why }
+        Lateness { off, why }
     }
 }
 

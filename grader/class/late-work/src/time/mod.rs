@@ -2,7 +2,7 @@
 
 mod parsing;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail, ensure};
 use jiff::civil::{Date, Time};
 use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
 use jiff::tz::TimeZone;
@@ -17,14 +17,19 @@ pub struct Moment {
     zone: ParsedZone,
 }
 
+/// The two interpretations of a date. They differ only for an ambiguous date such as `12/1/2026`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ParsedDate {
-    /// An unambiguous date. The second field is the order of day and month, if only one order gave
-    /// a valid date.
-    Known(Date, Option<DateOrder>),
-    /// An ambiguous date such as `12/1/2026`. The fields are its month-first and day-first
-    /// interpretations.
-    Ambiguous(Date, Date),
+struct ParsedDate {
+    month_first: Date,
+    day_first: Date,
+    /// The order of day and month, if only one order gave a valid date.
+    order: Option<DateOrder>,
+}
+
+impl ParsedDate {
+    fn unambiguous(date: Date, order: Option<DateOrder>) -> Self {
+        Self { month_first: date, day_first: date, order }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,10 +81,7 @@ impl Moment {
 
     /// Returns the order of day and month, if only one order gives a valid date.
     pub fn order(&self) -> Option<DateOrder> {
-        match self.day {
-            ParsedDate::Known(_, order) => order,
-            ParsedDate::Ambiguous(..) => None,
-        }
+        self.day.order
     }
 }
 
@@ -90,11 +92,12 @@ impl Calendar {
     /// Returns an error if the order of day and month is needed but unknown. Also fails if `moment`
     /// has an ambiguous time zone abbreviation that does not match the calendar's zone.
     pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<ZonedDateTime> {
-        let date = match (moment.day, self.order) {
-            (ParsedDate::Known(date, _), _)
-            | (ParsedDate::Ambiguous(date, _), Some(DateOrder::MonthFirst))
-            | (ParsedDate::Ambiguous(_, date), Some(DateOrder::DayFirst)) => date,
-            (ParsedDate::Ambiguous(month_first, day_first), None) => bail!(
+        let ParsedDate { month_first, day_first, .. } = moment.day;
+        let date = match self.order {
+            Some(DateOrder::MonthFirst) => month_first,
+            Some(DateOrder::DayFirst) => day_first,
+            None if month_first == day_first => day_first,
+            None => bail!(
                 "the date could mean {month_first} or {day_first}. Write the date as YYYY-MM-DD, \
                  or set `date-order` to \"month-first\" or \"day-first\" in the `[late]` table of \
                  `grader.toml`"
@@ -105,19 +108,17 @@ impl Calendar {
             Meaning::Submitted => Time::MIN,
         };
         let zone = if let ParsedZone::Known(zone) = &moment.zone { zone } else { &self.zone };
-        let time = date
-            .to_datetime(moment.time.unwrap_or(default_time))
-            .to_zoned_datetime(zone.clone())?;
-        match &moment.zone {
-            ParsedZone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => {
-                Err(anyhow!(
-                    "the abbreviation `{name}` does not match the time zone of the class. Use an \
-                     offset such as `-05:00` instead, or set `time-zone` in the `[late]` table of \
-                     `grader.toml`"
-                ))
-            }
-            _ => Ok(time),
+        let local_time = date.to_datetime(moment.time.unwrap_or(default_time));
+        let time = local_time.to_zoned_datetime(zone.clone())?;
+        if let ParsedZone::Abbreviated(name) = &moment.zone {
+            ensure!(
+                time.strftime("%Z").to_string() == *name,
+                "the abbreviation `{name}` does not match the time zone of the class. Use an \
+                 offset such as `-05:00` instead, or set `time-zone` in the `[late]` table of \
+                 `grader.toml`"
+            );
         }
+        Ok(time)
     }
 }
 

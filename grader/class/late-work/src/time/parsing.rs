@@ -98,11 +98,7 @@ impl Moment {
             moment.is_some() || parse(Some(MIDDLE_OF_LEAP_YEAR)).is_none(),
             "expected a date that includes the year, such as `2026-03-01 23:59`"
         );
-        let is_plausible = |moment: &Self| match moment.day {
-            ParsedDate::Known(date, _) | ParsedDate::Ambiguous(date, _) => {
-                PLAUSIBLE_YEARS.contains(&date.year())
-            }
-        };
+        let is_plausible = |moment: &Self| PLAUSIBLE_YEARS.contains(&moment.day.month_first.year());
         moment.filter(is_plausible).context(
             "expected a date and time such as `2026-03-01 23:59`, or `2026-03-01T23:59-05:00` with \
              a time zone",
@@ -111,7 +107,7 @@ impl Moment {
 }
 
 fn moment_from_datetime(time: DateTime, zone: ParsedZone) -> Moment {
-    Moment { day: ParsedDate::Known(time.date(), None), time: Some(time.time()), zone }
+    Moment { day: ParsedDate::unambiguous(time.date(), None), time: Some(time.time()), zone }
 }
 
 fn moment_from_timestamp(time: Timestamp) -> Moment {
@@ -130,8 +126,8 @@ fn parse_iso(text: &str) -> Option<Moment> {
 /// `20261201`.
 fn parse_number(text: &str) -> Option<Moment> {
     let number: f64 = text.replace(',', ".").parse().ok()?;
-    let day =
-        |date| Moment { day: ParsedDate::Known(date, None), time: None, zone: ParsedZone::Missing };
+    let date_only = |day| Moment { day, time: None, zone: ParsedZone::Missing };
+    let day = |date| date_only(ParsedDate::unambiguous(date, None));
     let epoch = date(1899, 12, 30);
     match number {
         3e4..1e5 if number.fract() == 0.0 => {
@@ -153,12 +149,11 @@ fn parse_number(text: &str) -> Option<Moment> {
 /// and then parses the rest as a date.
 fn parse_free_form(text: &str, deadline: Option<Date>) -> Option<Moment> {
     let mut rest = text.to_uppercase();
-    let mut zone = match extract_match(&ZONE_NAME_PATTERN, &mut rest, |captures| {
-        TimeZone::get(&captures[1]).ok()
-    }) {
-        Some(named_zone) => ParsedZone::Known(named_zone?),
-        None => ParsedZone::Missing,
-    };
+    let mut zone = ParsedZone::Missing;
+    let find_zone = |captures: &Captures<'_>| TimeZone::get(&captures[1]).ok();
+    if let Some(named_zone) = extract_match(&ZONE_NAME_PATTERN, &mut rest, find_zone) {
+        zone = ParsedZone::Known(named_zone?);
+    }
     let clock = extract_match(&TIME_PATTERN, &mut rest, parse_time_of_day);
     if clock.is_some()
         && let Some(offset) = extract_match(&OFFSET_PATTERN, &mut rest, parse_offset)
@@ -182,18 +177,14 @@ fn parse_free_form(text: &str, deadline: Option<Date>) -> Option<Moment> {
         }
     }
     let mut day = match (&numbers[..], month) {
-        ([day], Some(month)) => ParsedDate::Known(closest_date(month, day, deadline?)?, None),
+        ([day], Some(month)) => ParsedDate::unambiguous(closest_date(month, day, deadline?)?, None),
         _ => parse_date(&numbers, month, rest.contains('.') && !rest.contains('/'))?,
     };
     let time = match clock {
         None => None,
         Some(Some((24, 0, 0))) => {
-            day = match day {
-                ParsedDate::Known(date, order) => ParsedDate::Known(date.tomorrow().ok()?, order),
-                ParsedDate::Ambiguous(month_first, day_first) => {
-                    ParsedDate::Ambiguous(month_first.tomorrow().ok()?, day_first.tomorrow().ok()?)
-                }
-            };
+            day.month_first = day.month_first.tomorrow().ok()?;
+            day.day_first = day.day_first.tomorrow().ok()?;
             Some(Time::MIN)
         }
         Some(clock) => Some(clock.and_then(|(h, m, s)| Time::new(h, m, s, 0).ok())?),
@@ -221,10 +212,8 @@ fn parse_group(captures: &Captures<'_>, index: usize) -> Option<i8> {
 
 /// Converts a match of `TIME_PATTERN` to (hour, minute, second) in 24-hour format.
 fn parse_time_of_day(captures: &Captures<'_>) -> Option<(i8, i8, i8)> {
-    let hour = match (
-        parse_group(captures, 1)?,
-        captures.get(4).or(captures.get(5)).map(|half| half.as_str()),
-    ) {
+    let half = captures.get(4).or(captures.get(5)).map(|half| half.as_str());
+    let hour = match (parse_group(captures, 1)?, half) {
         (hour @ 0..=12, Some("A")) => hour % 12,
         (hour @ 1..=12, Some("P")) => hour % 12 + 12,
         (hour, None) | (hour @ 13..=23, Some("P")) => hour,
@@ -241,13 +230,11 @@ fn parse_offset(captures: &Captures<'_>) -> Option<Offset> {
 /// Returns the time zone for the uppercase abbreviation `name`, or `None` if the abbreviation is
 /// unknown or ambiguous.
 pub(super) fn zone_from_abbreviation(name: &str) -> Option<TimeZone> {
-    let fixed = FIXED_OFFSET_ZONES
-        .iter()
-        .find(|(names, _)| names.split(' ').any(|abbreviation| abbreviation == name));
-    let named_zone = || {
-        TimeZone::get(NAMED_ZONES.iter().find(|(abbreviation, _)| *abbreviation == name)?.1).ok()
-    };
-    fixed.map(|(_, hours)| TimeZone::fixed(Offset::constant(*hours))).or_else(named_zone)
+    let has_name = |names: &str| names.split(' ').any(|abbreviation| abbreviation == name);
+    match FIXED_OFFSET_ZONES.iter().find(|(names, _)| has_name(names)) {
+        Some((_, hours)) => Some(TimeZone::fixed(Offset::constant(*hours))),
+        None => TimeZone::get(NAMED_ZONES.iter().find(|(names, _)| has_name(names))?.1).ok(),
+    }
 }
 
 /// Returns the date with this `month` and `day` that is closest to `deadline`.
@@ -273,7 +260,7 @@ fn parse_date(numbers: &[&str], month: Option<i8>, has_dots: bool) -> Option<Par
         Date::new(year, month, day.parse().ok()?).ok()
     };
     let numeric_date = |year, month: &str, day| date(year, month.parse().ok()?, day);
-    let known_date = |date: Option<Date>, order| Some(ParsedDate::Known(date?, order));
+    let known_date = |date: Option<Date>, order| Some(ParsedDate::unambiguous(date?, order));
     match (numbers, month) {
         ([year, day], Some(month)) if year.len() == 4 => known_date(date(year, month, day), None),
         ([day, year], Some(month)) => known_date(date(year, month, day), None),
@@ -285,7 +272,7 @@ fn parse_date(numbers: &[&str], month: Option<i8>, has_dots: bool) -> Option<Par
                 known_date(Some(day_first), None)
             }
             (Some(month_first), Some(day_first)) => {
-                Some(ParsedDate::Ambiguous(month_first, day_first))
+                Some(ParsedDate { month_first, day_first, order: None })
             }
             (month_first @ Some(_), None) => known_date(month_first, Some(DateOrder::MonthFirst)),
             (None, day_first) => known_date(day_first, Some(DateOrder::DayFirst)),
