@@ -65,8 +65,13 @@ pub struct Branch {
 impl History {
     /// Returns one flag per commit, which is `true` for the commit `tip` and for its ancestors.
     pub fn ancestors(&self, tip: usize) -> Vec<bool> {
+        self.ancestors_of_any([tip])
+    }
+
+    /// Returns one flag per commit, which is `true` for the `tips` and for their ancestors.
+    pub(crate) fn ancestors_of_any(&self, tips: impl IntoIterator<Item = usize>) -> Vec<bool> {
         let mut is_ancestor = vec![false; self.commits.len()];
-        is_ancestor[tip] = true;
+        tips.into_iter().for_each(|tip| is_ancestor[tip] = true);
         for (index, commit) in self.commits.iter().enumerate() {
             if is_ancestor[index] {
                 commit.parents.iter().for_each(|parent| is_ancestor[*parent] = true);

@@ -3,6 +3,8 @@
 //! A branch is not a separate line if it was merged in any way, if it has no new sources, or if all
 //! of its commits are too late for any points.
 
+use std::collections::BTreeSet;
+
 use super::Repository;
 use super::lines::{LineOfWork, Lines, has_new_doubts};
 use crate::branch_answer::Line;
@@ -28,9 +30,13 @@ impl<'a> Scenario<'_, 'a> {
         let mut examined_tips = Vec::new();
         for (index, branch) in chosen_branch.iter().chain(&history.branches).enumerate() {
             let is_chosen = index == 0 && chosen_branch.is_some();
-            if examined_tips.contains(&branch.tip)
-                || !self.may_be_line(repository, branch, is_merged, is_chosen)
-            {
+            // A student may tag the version to submit and then keep working, so even a merged tag
+            // is considered. Unless the instructor chose the tag, this requires that tests can be
+            // run, because the tagged version must be compared with the others.
+            let is_usable_tag = branch.is_tag && (is_chosen || self.row.policy.takes_runs);
+            let is_separate =
+                branch.tip != repository.head && (!is_merged[branch.tip] || is_usable_tag);
+            if !is_separate || examined_tips.contains(&branch.tip) {
                 continue;
             }
             let own = self.own_commits(repository, branch, is_merged);
@@ -48,20 +54,6 @@ impl<'a> Scenario<'_, 'a> {
             }
         }
         Ok(())
-    }
-
-    fn may_be_line(
-        &self,
-        repository: &Repository<'a>,
-        branch: &Branch,
-        is_merged: &[bool],
-        is_chosen: bool,
-    ) -> bool {
-        // A student may tag the version to submit and then keep working, so even a merged tag is
-        // considered. Unless the instructor chose the tag, this requires that tests can be run,
-        // because the tagged version must be compared with the others.
-        let is_usable_tag = branch.is_tag && (is_chosen || self.row.policy.takes_runs);
-        branch.tip != repository.head && (!is_merged[branch.tip] || is_usable_tag)
     }
 
     /// Returns the indices of the commits that could be graded on `branch`: the last commit before
@@ -209,11 +201,7 @@ fn find_fork(history: &History, tip: &str, is_merged: &[bool]) -> Option<usize> 
     (0..is_ancestor.len()).find(|index| is_ancestor[*index] && is_merged[*index])
 }
 
-fn deleted_branch_names<'a>(repository: &Repository<'a>) -> Vec<&'a str> {
-    let mut names: Vec<&str> =
-        repository.gone.iter().filter_map(|commit| commit.hand_in.branch()).collect();
-    names.retain(|name| repository.history.branch(name).is_none());
-    names.sort_unstable();
-    names.dedup();
-    names
+fn deleted_branch_names<'a>(repository: &Repository<'a>) -> BTreeSet<&'a str> {
+    let names = repository.gone.iter().filter_map(|commit| commit.hand_in.branch());
+    names.filter(|name| repository.history.branch(name).is_none()).collect()
 }

@@ -305,17 +305,12 @@ impl<'a> Scenario<'_, 'a> {
         history: &History,
         replaced: &Candidate<'a>,
     ) -> Option<Vec<usize>> {
-        let mut is_new = history.ancestors(history.head?);
-        for known in self.hand_ins(account, Kind::Commit) {
-            if known.hand_in.first_seen <= replaced.hand_in.last_seen
-                && let Some(tip) = known.commit().and_then(|id| history.position(id))
-            {
-                for (is_new, is_old) in is_new.iter_mut().zip(history.ancestors(tip)) {
-                    *is_new &= !is_old;
-                }
-            }
-        }
-        Some((0..is_new.len()).filter(|index| is_new[*index]).collect())
+        let is_checked_out = history.ancestors(history.head?);
+        let mut known = self.hand_ins(account, Kind::Commit);
+        known.retain(|commit| commit.hand_in.first_seen <= replaced.hand_in.last_seen);
+        let known_tips = known.iter().filter_map(|commit| history.position(commit.commit()?));
+        let is_old = history.ancestors_of_any(known_tips);
+        Some((0..is_old.len()).filter(|index| is_checked_out[*index] && !is_old[*index]).collect())
     }
 }
 

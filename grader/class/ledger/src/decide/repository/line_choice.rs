@@ -32,10 +32,8 @@ impl<'a> Scenario<'_, 'a> {
         let stored = self.row.ledger.branch_answers.get(&repository.name());
         let answer = stored.filter(|answer| answer.configured_branch.is_none());
         let mut lines = self.lines(repository, answer)?;
-        let mut sightings = Vec::new();
-        for line in lines.all.iter().filter(|line| line.line != Line::Files) {
-            sightings.extend(&line.candidates);
-        }
+        let committed = lines.all.iter().filter(|line| line.line != Line::Files);
+        let sightings = committed.flat_map(|line| &line.candidates).copied().collect();
         let configured = self.add_configured_branch(repository, &mut lines)?;
         let selected = match configured {
             Some(index) if answer.is_none() && lines.all[index].has_solution() => {

@@ -6,7 +6,6 @@
 use jiff::Timestamp;
 
 use super::Repository;
-use super::frontier::Join;
 use crate::branch_answer::{BranchAnswer, Line};
 use crate::decide::candidate::Candidate;
 use crate::decide::scenario::{OrNeeds, Scenario};
@@ -19,7 +18,7 @@ use crate::penalty::When;
 /// The answer that selects the working tree.
 const FILES_ANSWER: &str = "files";
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct LineOfWork<'a> {
     pub(super) line: Line,
     /// The word with which the instructor selects this branch, tag or working tree in `--answer`.
@@ -68,7 +67,9 @@ impl<'a> Scenario<'_, 'a> {
         let files = self.working_tree_line(repository, &head, answer);
         let mut lines = Lines { all: vec![head], has_more: history.has_more_branches };
         lines.all.extend(files);
-        let is_merged = merged_commits(repository, &joins);
+        // The commits whose changes the checked-out branch has.
+        let merged_tips = joins.iter().map(|branch| branch.tip).chain([repository.head]);
+        let is_merged = history.ancestors_of_any(merged_tips);
         self.add_branches(&mut lines, repository, &is_merged, answer.map(|answer| &answer.chosen))?;
         lines.all.extend(deleted);
         Ok(lines)
@@ -108,7 +109,7 @@ impl<'a> Scenario<'_, 'a> {
     fn checked_out_line(
         &self,
         repository: &Repository<'a>,
-        joins: &[Join],
+        joins: &[&Branch],
     ) -> OrNeeds<LineOfWork<'a>> {
         let head = repository.head;
         let name = "the branch that is checked out".to_owned();
@@ -120,14 +121,13 @@ impl<'a> Scenario<'_, 'a> {
                 time: Some(repository.times[head]),
                 candidates: vec![repository.files],
                 digests: vec![repository.files.digest().to_owned()],
-                late_tip: None,
-                is_gone: false,
+                ..LineOfWork::default()
             });
         }
         // `frontier` visits the commits from newest to oldest. It can therefore follow a merge only
         // if the merged branch's tip is older than the merge.
         let mut joins = joins.to_vec();
-        joins.retain(|join| join.merge < join.tip);
+        joins.retain(|branch| branch.copied_by < Some(branch.tip));
         let frontier = self.frontier(repository, head, &joins);
         let own = if frontier.is_empty() { &[head][..] } else { &frontier };
         Ok(LineOfWork { name, ..self.build_line(repository, head, &frontier, own, None)? })
@@ -172,14 +172,12 @@ impl<'a> Scenario<'_, 'a> {
             candidates.extend(gone);
         }
         Ok(LineOfWork {
-            line: Line::Head,
             answer: short(&repository.history.commits[last].id).to_owned(),
-            name: String::new(),
             time: Some(repository.times[last]),
             digests: own.iter().map(|commit| commit.digest().to_owned()).collect(),
             candidates,
             late_tip: (!self.commit_cost(repository, tip).is_accepted()).then_some(tip),
-            is_gone: false,
+            ..LineOfWork::default()
         })
     }
 
@@ -215,41 +213,25 @@ impl<'a> Scenario<'_, 'a> {
             line: Line::Files,
             answer: FILES_ANSWER.to_owned(),
             name: "the uncommitted files, treated as on time".to_owned(),
-            time: None,
             digests: vec![files.digest().to_owned()],
-            late_tip: None,
             is_gone: !files.hand_in.is_present,
             candidates: vec![Candidate { when: When::ON_TIME, ..files }],
+            ..LineOfWork::default()
         })
     }
 }
 
 /// Returns the branches that were merged without a merge commit. Omits the branches that the
 /// instructor could choose from when giving `answer`, so that they remain separate choices.
-fn find_joins(history: &History, answer: Option<&BranchAnswer>) -> Vec<Join> {
-    let mut joins = Vec::new();
-    for branch in &history.branches {
-        let was_offered = answer.is_some_and(|answer| {
+fn find_joins<'h>(history: &'h History, answer: Option<&BranchAnswer>) -> Vec<&'h Branch> {
+    let was_offered = |branch: &Branch| {
+        answer.is_some_and(|answer| {
             answer.offered.contains(&history.commits[branch.tip].id)
                 || answer.chosen.is_branch(&branch.name)
-        });
-        if let Some(merge) = branch.copied_by.filter(|_| !was_offered) {
-            joins.push(Join { merge, tip: branch.tip });
-        }
-    }
-    joins
-}
-
-/// Returns one flag per commit, which is `true` if the checked-out branch has the commit's changes.
-fn merged_commits(repository: &Repository<'_>, joins: &[Join]) -> Vec<bool> {
-    let history = repository.history;
-    let mut is_merged = history.ancestors(repository.head);
-    for join in joins {
-        for (is_merged, is_joined) in is_merged.iter_mut().zip(history.ancestors(join.tip)) {
-            *is_merged |= is_joined;
-        }
-    }
-    is_merged
+        })
+    };
+    let copied = history.branches.iter().filter(|branch| branch.copied_by.is_some());
+    copied.filter(|branch| !was_offered(branch)).collect()
 }
 
 /// Returns whether `answer` chose the working tree `files`.
