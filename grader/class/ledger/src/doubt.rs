@@ -60,7 +60,7 @@ pub struct Doubt {
 }
 
 /// One possible value of a [`Doubt`].
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Choice {
     /// The word that follows the `=` in `--answer`. Empty if the instructor cannot answer with this
     /// choice, and must correct the files, the settings or the exceptions instead.
@@ -113,10 +113,11 @@ impl Choice {
 }
 
 /// Determines when a [`Choice`] causes a question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     /// The choice that is used until the instructor answers.
+    #[default]
     Provisional,
     /// A less likely choice, such as an older version. It causes a question only if it would give
     /// a better grade.
@@ -165,14 +166,10 @@ impl Doubt {
     pub fn with_answer(mut self, answer: &str, meaning: &str, role: Role) -> Self {
         self.choices.push(Choice {
             answer: answer.to_owned(),
-            name: None,
-            alias: None,
             meaning: harmless::line(meaning),
             key: Some(String::new()),
-            states_points: false,
             role,
-            may_be_incomplete: false,
-            line: None,
+            ..Choice::default()
         });
         self
     }
@@ -263,6 +260,11 @@ impl Doubt {
             is_tentative: false,
         }
     }
+}
+
+/// Creates the answer [`ACCEPT`], which is shown as `name`.
+pub(crate) fn accept_answer(name: &str, meaning: &str) -> Answer {
+    Answer { name: Some(name.to_owned()), ..answer(ACCEPT, meaning) }
 }
 
 pub(crate) fn answer(choice: &str, meaning: &str) -> Answer {

@@ -215,10 +215,8 @@ impl Adjustment {
             days_late: deadline.days_late(when),
             cost: deadline.cost(when),
             by_hand: exception.points,
-            hand_graded: None,
             bonus: exception.bonus,
-            why: None,
-            why_key: None,
+            ..Self::default()
         }
     }
 

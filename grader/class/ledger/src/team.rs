@@ -52,7 +52,7 @@ impl Ledger {
     pub fn assign_teams(&mut self, students: Vec<Student>, are_groups_trusted: bool) -> Students {
         let mut students = Students::new(students);
         if !has_groups(&students) {
-            self.forget_provisional_teams();
+            self.forget_teams_if(|team| team.is_provisional);
         }
         if are_groups_trusted {
             self.record_missing_teams(&students);
@@ -81,7 +81,7 @@ impl Ledger {
     pub fn confirm_groups(&mut self, students: &Students, grades: &[Grade]) {
         let is_waiting = |grade: &Grade| grade.basis.has_new_group && !grade.basis.is_final;
         if has_groups(students) && !grades.iter().any(is_waiting) {
-            self.forget_provisional_teams();
+            self.forget_teams_if(|team| team.is_provisional);
             self.record_missing_teams(students);
         }
     }
@@ -89,16 +89,13 @@ impl Ledger {
     /// Forgets all teams, after the instructor has confirmed that the students worked alone.
     pub fn forget_teams(&mut self) {
         self.shared_work.clear();
-        for account in self.accounts.values_mut() {
-            account.hand_ins.values_mut().for_each(|hand_in| hand_in.team = None);
-        }
+        self.forget_teams_if(|_| true);
     }
 
-    fn forget_provisional_teams(&mut self) {
-        for account in self.accounts.values_mut() {
-            for hand_in in account.hand_ins.values_mut() {
-                hand_in.team.take_if(|team| team.is_provisional);
-            }
+    fn forget_teams_if(&mut self, is_obsolete: impl Fn(&Team) -> bool) {
+        for hand_in in self.accounts.values_mut().flat_map(|account| account.hand_ins.values_mut())
+        {
+            hand_in.team.take_if(|team| is_obsolete(team));
         }
     }
 

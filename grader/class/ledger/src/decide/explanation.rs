@@ -12,7 +12,7 @@ use super::outcome::{evaluate, rounded};
 use super::row::RowContext;
 use super::teams::Relation;
 use crate::grade::{Counted, Grade, Rule, other_report};
-use crate::hand_in::{Kind, Source, Work, WorkKind};
+use crate::hand_in::{HandIn, Kind, Source, Work, WorkKind};
 use crate::history::{local, short};
 use crate::penalty::{Deadline, When};
 
@@ -150,26 +150,20 @@ impl<'r, 'a> Explainer<'r, 'a> {
     }
 
     fn describe_time(&self, candidate: &Candidate<'_>) -> Option<String> {
+        let zone = &self.row.policy.zone;
+        let shown = |time: Timestamp| time::shown(&time.to_zoned_datetime(zone.clone()));
         match (candidate.when, candidate.hand_in.handed_in.time) {
-            (When::At(time), Some(own)) if own != time => Some(format!(
-                "{}, but treated as submitted at {}",
-                self.format_time(own),
-                self.format_time(time)
-            )),
-            (When::At(time), _) => Some(self.format_time(time)),
+            (When::At(time), Some(own)) if own != time => {
+                Some(format!("{}, but treated as submitted at {}", shown(own), shown(time)))
+            }
+            (When::At(time), _) => Some(shown(time)),
             (When::MarkedLate, _) => Some("marked as late by the course platform".to_owned()),
             _ => None,
         }
     }
 
-    fn format_time(&self, time: Timestamp) -> String {
-        time::shown(&time.to_zoned_datetime(self.row.policy.zone.clone()))
-    }
-
-    fn is_of_other_team(&self, candidate: &Candidate<'_>, counted: &Counted) -> bool {
-        let graded = self.row.ledger.hand_in(&counted.hand_in);
-        let teams =
-            candidate.hand_in.team.as_ref().zip(graded.and_then(|graded| graded.team.as_ref()));
+    fn is_of_other_team(&self, candidate: &Candidate<'_>, graded: &HandIn) -> bool {
+        let teams = candidate.hand_in.team.as_ref().zip(graded.team.as_ref());
         teams.is_some_and(|(team, graded_team)| team.group != graded_team.group)
             || matches!(self.row.relation(candidate), Relation::BroughtByPartner | Relation::Joined)
     }
@@ -200,7 +194,7 @@ impl<'r, 'a> Explainer<'r, 'a> {
             "the staff's repaired copy of this submission is graded instead"
         } else if counted.is_chosen {
             "you chose another submission with `--use`"
-        } else if self.is_of_other_team(candidate, counted) {
+        } else if self.is_of_other_team(candidate, graded) {
             "this submission belongs to a different team than the graded submission"
         } else if counted.rule == Rule::CurrentDownload && !candidate.hand_in.is_present {
             "the submission in the latest download is graded instead"

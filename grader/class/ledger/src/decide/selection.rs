@@ -115,20 +115,16 @@ impl<'a> Scenario<'_, 'a> {
         let (accepted, too_late): (Vec<_>, Vec<_>) =
             candidates.into_iter().partition(|candidate| self.cost(candidate.when).is_accepted());
         let mut without_solution = Vec::new();
-        let solution = match counts {
+        let mut solution = match counts {
             Counts::Latest => self.first_solution(accepted, Rule::Latest, &mut without_solution)?,
             Counts::Best => self.best_solution(accepted, &mut without_solution)?,
         };
-        if solution.is_some() {
-            return Ok(solution);
-        }
-        let solution = self.first_solution(too_late, Rule::OnlyLateWork, &mut without_solution)?;
-        if solution.is_some() {
-            return Ok(solution);
+        if solution.is_none() {
+            solution = self.first_solution(too_late, Rule::OnlyLateWork, &mut without_solution)?;
         }
         let starter =
             without_solution.iter().position(|other| other.read.work.kind == WorkKind::Starter);
-        Ok(without_solution.into_iter().nth(starter.unwrap_or(0)))
+        Ok(solution.or_else(|| without_solution.into_iter().nth(starter.unwrap_or(0))))
     }
 
     /// Returns the first of `candidates` that contains a solution. Adds the candidates before it to

@@ -1,11 +1,11 @@
 //! The doubt about which line of work in a repository is graded.
 
 use protocol::harmless;
-use reports::class::{Answer, Topic};
+use reports::class::Topic;
 
 use super::TypedDoubt;
 use crate::branch_answer::{BranchAnswer, Line};
-use crate::doubt::{ACCEPT, Doubt, ForMany, Role, answer};
+use crate::doubt::{Doubt, ForMany, Role, accept_answer, answer};
 use crate::history::local;
 use crate::stored_keys;
 
@@ -51,11 +51,7 @@ pub(crate) struct BranchFacts<'a> {
 
 impl BranchFacts<'_> {
     pub(crate) fn into_doubt(self) -> TypedDoubt<LineChoice> {
-        let mut doubt = Doubt::new(
-            Topic::Commit,
-            &self.id_facts().each_ref().map(|fact| &**fact),
-            &self.text(),
-        );
+        let mut doubt = self.doubt_without_choices();
         doubt.files = vec![self.path.to_owned()];
         let shared_branch = self.only_other_branch();
         doubt.for_many = shared_branch.map(for_many);
@@ -80,7 +76,7 @@ impl BranchFacts<'_> {
         typed
     }
 
-    fn id_facts(&self) -> [String; 4] {
+    fn doubt_without_choices(&self) -> Doubt {
         let mut digests: Vec<String> =
             self.lines.iter().map(|offered| offered.digests.concat()).collect();
         digests[1..].sort();
@@ -93,7 +89,8 @@ impl BranchFacts<'_> {
             Some(name) => format!("merged {name}"),
             None => "lines".to_owned(),
         };
-        [self.if_accepted.repository.clone(), kind, digests.join(" "), lost]
+        let facts = [&*self.if_accepted.repository, &kind, &digests.join(" "), &lost];
+        Doubt::new(Topic::Commit, &facts, &self.text())
     }
 
     /// Returns the name of the other branch, if the choice is between the checked-out branch and
@@ -165,10 +162,7 @@ fn for_many(name: &str) -> ForMany {
         ),
         answers: vec![
             answer(name, &format!("grade the branch `{name}`")),
-            Answer {
-                name: Some(KEEP_VERSION.to_owned()),
-                ..answer(ACCEPT, "keep grading the branch that is checked out")
-            },
+            accept_answer(KEEP_VERSION, "keep grading the branch that is checked out"),
         ],
     }
 }

@@ -31,9 +31,7 @@ pub(crate) mod teams;
 pub(crate) mod times;
 pub(crate) mod work;
 
-use reports::class::Answer;
-
-use crate::doubt::{ACCEPT, Choice, Doubt, ForMany, Role, answer};
+use crate::doubt::{Choice, Doubt, ForMany, Role, accept_answer};
 
 /// A possible question to the instructor (a [`Doubt`]), together with a value of type `T` for each
 /// of its choices.
@@ -114,10 +112,7 @@ impl<T: Copy> TypedDoubt<T> {
         self.doubt.for_many = Some(ForMany {
             key: vec![cause.name.to_owned()],
             text: cause.text.to_owned(),
-            answers: vec![Answer {
-                name: Some(cause.name.to_owned()),
-                ..answer(ACCEPT, cause.meaning)
-            }],
+            answers: vec![accept_answer(cause.name, cause.meaning)],
         });
         self
     }
