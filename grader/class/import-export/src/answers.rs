@@ -62,11 +62,6 @@ pub fn choice_named<'a>(question: &'a Question, typed: &'a str) -> &'a str {
     named.map_or(typed, |answer| &answer.choice)
 }
 
-/// Returns the descriptive name of the answer `choice`, if that answer has a name.
-fn name_of(question: &Question, choice: &str) -> Option<String> {
-    question.answers.iter().find(|answer| answer.choice == choice)?.name.clone()
-}
-
 /// Maps the ID of a combined question to the IDs of its parts. A combined question is shown instead
 /// of many similar questions (the parts), each of which is about one student.
 type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
@@ -92,7 +87,7 @@ impl CombinedQuestion {
 }
 
 /// The content of the file `answers.json`.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct AnswersFile {
     /// The stored answers, keyed by question ID.
     answers: BTreeMap<String, AnswerRecord>,
@@ -124,15 +119,21 @@ struct AnswerRecord {
     decision: Option<class_ledger::branch_answer::BranchAnswer>,
 }
 
+impl AnswerRecord {
+    fn new(question: &Question, choice: &str) -> Self {
+        let offered = question.answers.iter().find(|answer| answer.choice == choice);
+        let name = offered.and_then(|answer| answer.name.clone());
+        Self { question: question.text.clone(), choice: choice.to_owned(), name, ..Self::default() }
+    }
+}
+
 /// The instructor's answers from this invocation of the command and from earlier invocations.
 #[derive(Debug, Default)]
 pub struct Answers {
-    stored_records: BTreeMap<String, AnswerRecord>,
-    /// The questions about several students at once that were still unanswered after the previous
-    /// invocation. Maps the ID of each to the IDs of the per-student questions that it combines.
-    open_combined_questions: PartIdsByQuestion,
-    /// Whether `stored_records` includes answers from shards, which are parts of the class that
-    /// were graded separately. If so, the answers file of the whole class must be rewritten.
+    /// The answers and the open combined questions that the previous invocation left.
+    stored: AnswersFile,
+    /// Whether `stored` includes answers from shards, which are parts of the class that were
+    /// graded separately. If so, the answers file of the whole class must be rewritten.
     is_merged: bool,
     /// The choices passed with `--answer` in this invocation, keyed by question ID.
     typed_choices: BTreeMap<String, String>,
@@ -169,12 +170,12 @@ impl Answers {
     pub fn read(out: &Path, merged: &[impl AsRef<Path>], typed: &[String]) -> Result<Self> {
         let mut answers = Self::default();
         for folder in merged {
-            answers.stored_records.extend(read_answers_file(folder.as_ref())?.answers);
+            answers.stored.answers.extend(read_answers_file(folder.as_ref())?.answers);
         }
-        answers.is_merged = !answers.stored_records.is_empty();
+        answers.is_merged = !answers.stored.answers.is_empty();
         let class_file = read_answers_file(out)?;
-        answers.stored_records.extend(class_file.answers);
-        answers.open_combined_questions = class_file.open;
+        answers.stored.answers.extend(class_file.answers);
+        answers.stored.open = class_file.open;
         for arg in typed {
             let pair = arg.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
             let (id, choice) = pair.ok_or_else(|| {
@@ -211,11 +212,8 @@ impl Answers {
     /// grader gave to the question.
     pub(crate) fn add_former_id(&self, question: &Question, former: &str) {
         if former != question.id {
-            self.lock_log()
-                .former_ids
-                .entry(question.id.clone())
-                .or_default()
-                .insert(former.to_owned());
+            let mut log = self.lock_log();
+            log.former_ids.entry(question.id.clone()).or_default().insert(former.to_owned());
         }
     }
 
@@ -256,7 +254,7 @@ impl Answers {
             };
             record.rests_on.as_ref().is_none_or(is_current) && is_valid(&record.choice)
         };
-        let stored_record = ids().find_map(|id| self.stored_records.get(id)).filter(still_applies);
+        let stored_record = ids().find_map(|id| self.stored.answers.get(id)).filter(still_applies);
         let typed_by_id = ids().find_map(|id| self.typed_choices.get_key_value(id));
         let is_shown =
             log.shown_ids.as_ref().is_none_or(|shown_ids| ids().any(|id| shown_ids.contains(id)));
@@ -274,15 +272,10 @@ impl Answers {
             }
             None => stored_record?.choice.clone(),
         };
-        let (rests_on, text) = (rests_on(&choice), question.text.clone());
-        let asked_as = stored_record.and_then(|record| record.asked_as.clone());
         let record = AnswerRecord {
-            question: text,
-            asked_as,
-            choice: choice.clone(),
-            name: name_of(question, &choice),
-            rests_on,
-            decision: None,
+            asked_as: stored_record.and_then(|record| record.asked_as.clone()),
+            rests_on: rests_on(&choice),
+            ..AnswerRecord::new(question, &choice)
         };
         log.records.insert(question.id.clone(), record);
         Some(choice)
@@ -291,7 +284,7 @@ impl Answers {
     /// Returns the choice that an earlier invocation stored for `question`, even if that choice has
     /// become invalid.
     pub(crate) fn stored_choice(&self, question: &Question) -> Option<&str> {
-        self.stored_records.get(&question.id).map(|record| record.choice.as_str())
+        self.stored.answers.get(&question.id).map(|record| record.choice.as_str())
     }
 
     /// Marks `question` as irrelevant. An `--answer` argument for the question is then ignored
@@ -299,11 +292,8 @@ impl Answers {
     pub(crate) fn waive(&self, question: &Question) {
         let mut log = self.lock_log();
         let former_ids = log.former_ids.remove(&question.id).unwrap_or_default();
-        for id in former_ids
-            .iter()
-            .chain([&question.id])
-            .filter(|id| self.typed_choices.contains_key(*id))
-        {
+        let ids = former_ids.iter().chain([&question.id]);
+        for id in ids.filter(|id| self.typed_choices.contains_key(*id)) {
             log.used_ids.insert(id.clone(), None);
         }
     }
@@ -323,14 +313,20 @@ impl Answers {
 
     /// Returns `true` if no answer is stored.
     pub fn is_empty(&self) -> bool {
-        self.stored_records.is_empty()
+        self.stored.answers.is_empty()
     }
 
     /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
     pub fn accept(&self, question: &Question) {
-        let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
-        let record = AnswerRecord { question: text, choice, ..AnswerRecord::default() };
+        let record = AnswerRecord { name: None, ..AnswerRecord::new(question, ACCEPT) };
         self.lock_log().records.insert(question.id.clone(), record);
+    }
+
+    /// Returns the ID of the combined question that contained the question `part_id` in the
+    /// previous invocation, if an `--answer` argument answers that combined question.
+    fn typed_combined_id(&self, part_id: &str) -> Option<&str> {
+        let containing = self.stored.open.iter().filter(|(_, parts)| parts.contains(part_id));
+        containing.map(|(id, _)| id.as_str()).find(|id| self.typed_choices.contains_key(*id))
     }
 
     fn lock_log(&self) -> MutexGuard<'_, QuestionLog> {
@@ -395,14 +391,12 @@ impl Answers {
                 Some(None) => continue,
                 // Allow an argument that repeats a stored answer, because a script may still pass
                 // the argument after its question has disappeared.
-                None if self.stored_records.iter().any(is_repeated) => continue,
+                None if self.stored.answers.iter().any(is_repeated) => continue,
                 Some(Some(question)) => {
-                    let choices = question
-                        .answers
-                        .iter()
-                        .map(|answer| format!("`{}`", answer.shown_choice()));
-                    let choices = choices.collect::<Vec<_>>().join(" or ");
-                    format!("`{choice}` is not a valid answer to question {id}. Choose {choices}")
+                    let choices: Vec<&str> =
+                        question.answers.iter().map(Answer::shown_choice).collect();
+                    let choices = choices.join("` or `");
+                    format!("`{choice}` is not a valid answer to question {id}. Choose `{choices}`")
                 }
                 None => format!(
                     "this class has no question with the ID `{}`. Run the command without --answer \
@@ -412,26 +406,16 @@ impl Answers {
             };
             return Err(Error::input(format!("--answer: {reason}")));
         }
-        let old_records = self.stored_records.clone();
+        let previous = self.stored.clone();
         for former_id in log.former_ids.values().flatten() {
-            self.stored_records.remove(former_id);
+            self.stored.answers.remove(former_id);
         }
-        self.stored_records.extend(log.records);
-        if self.stored_records == old_records
-            && self.open_combined_questions == log.open_combined_questions
-            && !self.is_merged
-        {
+        self.stored.answers.extend(log.records);
+        self.stored.open = log.open_combined_questions;
+        if self.stored == previous && !self.is_merged {
             return Ok(());
         }
-        self.open_combined_questions = log.open_combined_questions;
-        stored::write(
-            &out.join(FILE),
-            SCHEMA,
-            &AnswersFile {
-                answers: self.stored_records.clone(),
-                open: self.open_combined_questions.clone(),
-            },
-        )
+        stored::write(&out.join(FILE), SCHEMA, &self.stored)
     }
 }
 

@@ -24,18 +24,14 @@ pub fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> Result<
     if file.symlink_metadata().is_err() {
         return Ok(T::default());
     }
+    let error = |reason: String| format!("{}: {}", file.display(), harmless::line(&reason));
     let bytes = files::bytes(file, MAX_LIST_BYTES, Links::Followed)
-        .map_err(|reason| format!("the file {reason}"));
-    let parsed = bytes.and_then(|bytes| {
-        let text = files::decoded(&bytes).0;
-        serde_json::from_str::<Versioned<T>>(&text).map_err(|error| error.to_string())
-    });
-    let reason = match parsed {
-        Ok(versioned) if versioned.schema == schema => return Ok(versioned.content),
-        Ok(_) => format!("the file's `schema` field is not `{schema}`"),
-        Err(reason) => harmless::line(&reason),
-    };
-    Err(format!("{}: {reason}", file.display()))
+        .map_err(|reason| error(format!("the file {reason}")))?;
+    match serde_json::from_str::<Versioned<T>>(&files::decoded(&bytes).0) {
+        Ok(versioned) if versioned.schema == schema => Ok(versioned.content),
+        Ok(_) => Err(error(format!("the file's `schema` field is not `{schema}`"))),
+        Err(reason) => Err(error(reason.to_string())),
+    }
 }
 
 /// Writes `content` to `file` as JSON. The file is written either completely or not at all.

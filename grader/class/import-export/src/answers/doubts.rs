@@ -6,29 +6,26 @@ use class_ledger::branch_answer::BranchAnswer;
 use class_ledger::doubt::Doubt;
 use reports::class::Question;
 
-use super::{ALL, AnswerRecord, Answers, name_of};
+use super::{ALL, AnswerRecord, Answers};
 
 impl Answers {
     /// Returns the instructor's stored answers, keyed by question ID. Omits the answers that choose
     /// which Git branch to grade, because those need further validation.
     pub fn stored(&self) -> BTreeMap<String, String> {
         let without_branches =
-            self.stored_records.iter().filter(|(_, record)| record.decision.is_none());
+            self.stored.answers.iter().filter(|(_, record)| record.decision.is_none());
         without_branches.map(|(id, record)| (id.clone(), record.choice.clone())).collect()
     }
 
     /// Returns the stored answers that choose which Git branch to grade, keyed by repository name.
     pub fn branch_answers(&self) -> BTreeMap<String, BranchAnswer> {
-        let branch_answers =
-            self.stored_records.values().filter_map(|record| record.decision.clone());
-        branch_answers
-            .map(|branch_answer| (branch_answer.repository.clone(), branch_answer))
-            .collect()
+        let decisions = self.stored.answers.values().filter_map(|record| record.decision.clone());
+        decisions.map(|decision| (decision.repository.clone(), decision)).collect()
     }
 
     /// Returns `true` if any answer is stored or was passed on the command line.
     pub fn has_any(&self) -> bool {
-        !self.stored_records.is_empty() || !self.typed_choices.is_empty()
+        !self.stored.answers.is_empty() || !self.typed_choices.is_empty()
     }
 
     /// Returns the instructor's answer to the question that `doubt` describes. The question may
@@ -39,18 +36,15 @@ impl Answers {
     /// `--answer all=accept` does not apply.
     pub fn answer_to(&self, doubt: &Doubt, shown_as: Option<&str>) -> Option<String> {
         let question = doubt.question();
-        let answered_ids = self
-            .open_combined_questions
-            .iter()
-            .filter(|(id, _)| self.typed_choices.contains_key(*id));
-        let mut answered_ids =
-            answered_ids.filter(|(_, parts)| parts.contains(&doubt.id)).map(|(id, _)| &**id);
         // Also accept the ID under which the question was answered before, so that the instructor
         // can repeat the `--answer` argument, possibly with a different choice.
         let previous_id =
-            self.stored_records.get(&doubt.id).and_then(|record| record.asked_as.as_deref());
-        let asked_as =
-            answered_ids.next().or(previous_id).or(shown_as).filter(|id| *id != doubt.id);
+            self.stored.answers.get(&doubt.id).and_then(|record| record.asked_as.as_deref());
+        let asked_as = self
+            .typed_combined_id(&doubt.id)
+            .or(previous_id)
+            .or(shown_as)
+            .filter(|id| *id != doubt.id);
         for id in doubt.former_ids.iter().map(String::as_str).chain(asked_as) {
             self.add_former_id(&question, id);
         }
@@ -73,12 +67,9 @@ impl Answers {
     /// Returns the instructor's stored answer about which branch of `repository` to grade. The
     /// result contains the ID of the question, the text of the answer, and the chosen branch.
     pub fn branch_answer(&self, repository: &str) -> Option<(&str, &str, &BranchAnswer)> {
-        self.stored_records.iter().find_map(|(id, record)| {
-            let branch_answer = record
-                .decision
-                .as_ref()
-                .filter(|branch_answer| branch_answer.repository == repository)?;
-            Some((id.as_str(), record.choice.as_str(), branch_answer))
+        self.stored.answers.iter().find_map(|(id, record)| {
+            let decision = record.decision.as_ref()?;
+            (decision.repository == repository).then_some((&**id, &*record.choice, decision))
         })
     }
 
@@ -99,12 +90,9 @@ impl Answers {
         let is_other = |other: &BranchAnswer| other.repository != branch_answer.repository;
         log.records.retain(|_, record| record.decision.as_ref().is_none_or(is_other));
         let record = AnswerRecord {
-            question: question.text.clone(),
-            choice: choice.to_owned(),
-            name: name_of(question, choice),
             asked_as,
             decision: Some(branch_answer),
-            rests_on: None,
+            ..AnswerRecord::new(question, choice)
         };
         log.records.insert(question.id.clone(), record);
     }
@@ -126,6 +114,6 @@ impl Answers {
     /// Returns the answer to the question `id`, from the command line or from the stored answers.
     /// Use this method for questions that only an earlier version of the grader asked.
     pub fn choice_for_former_id(&self, id: &str) -> Option<&str> {
-        self.typed_choice(id).or_else(|| Some(&self.stored_records.get(id)?.choice))
+        self.typed_choice(id).or_else(|| Some(&self.stored.answers.get(id)?.choice))
     }
 }

@@ -17,25 +17,19 @@ impl Answers {
     /// answer is the hash of `former_facts`.
     pub(crate) fn combine(&self, parts: &[Question], former_facts: &[&str]) -> CombinedQuestion {
         let former_id = id_of(former_facts);
-        let is_new = |part: &&Question| !self.stored_records.contains_key(&part.id);
+        let is_new = |part: &&Question| !self.stored.answers.contains_key(&part.id);
         let shown_id = combined_id(parts.iter().filter(is_new));
         let choose = |part: &Question| {
             // The ID of a combined question is a hash of the IDs of its parts, so another answer in
             // this invocation may have changed it. Prefer the ID that the previous invocation
             // showed, because the instructor's `--answer` argument uses that ID.
-            let mut answered = self
-                .open_combined_questions
-                .iter()
-                .filter(|(id, _)| self.typed_choices.contains_key(*id));
-            let shown_id = answered
-                .find(|(_, part_ids)| part_ids.contains(&part.id))
-                .map_or(&shown_id, |entry| entry.0);
+            let shown_id = self.typed_combined_id(&part.id).unwrap_or(&shown_id);
             // If this student's question was already answered, also accept the ID that was used
             // then. The instructor can then repeat the `--answer` argument, possibly with a
             // different choice.
-            let asked_as = match self.stored_records.get(&part.id) {
+            let asked_as = match self.stored.answers.get(&part.id) {
                 Some(record) => record.asked_as.clone(),
-                None => Some(shown_id.clone()).filter(|shown_id| *shown_id != part.id),
+                None => Some(shown_id.to_owned()).filter(|shown_id| *shown_id != part.id),
             };
             for id in asked_as.iter().chain([&former_id]) {
                 self.add_former_id(part, id);
@@ -46,13 +40,11 @@ impl Answers {
         };
         let shared =
             CombinedQuestion { choices: parts.iter().map(choose).collect(), id: String::new() };
-        let open_combined_questions = shared.open(parts);
-        let id = combined_id(open_combined_questions.iter().copied());
-        if open_combined_questions.len() > 1 {
-            self.lock_log().open_combined_questions.insert(
-                id.clone(),
-                open_combined_questions.iter().map(|part| part.id.clone()).collect(),
-            );
+        let open_parts = shared.open(parts);
+        let id = combined_id(open_parts.iter().copied());
+        if open_parts.len() > 1 {
+            let part_ids = open_parts.iter().map(|part| part.id.clone()).collect();
+            self.lock_log().open_combined_questions.insert(id.clone(), part_ids);
         }
         CombinedQuestion { id, ..shared }
     }
