@@ -62,14 +62,45 @@ const PROVISIONAL_NOTICE: &str =
 /// Describes the tests in a report that omits hidden tests.
 const SHOWN_TESTS: &str = "the tests shown in this report";
 
-/// Line width of the text reports, in columns.
-const REPORT_WIDTH: usize = 100;
+/// The layout of the text reports.
+const TEXT_OPTIONS: Options = Options { width: 100, color: false };
 
 /// File name of the instructor's HTML report.
 const HTML_REPORT: &str = "report.html";
 
 /// File name of the instructor's reports, without the extension.
 const FULL_REPORT_STEM: &str = "report";
+
+/// The part of a report that follows the heading.
+#[derive(Clone, Copy)]
+enum Body<'a> {
+    Tests(&'a Report),
+    /// The reason why the tests were not run, such as the compiler output.
+    Failure(&'a str),
+}
+
+impl Body<'_> {
+    /// Renders the report as text. `version` is a line that says which upload or commit was graded.
+    /// This line is a separate paragraph, because the first paragraph must stay short: it is copied
+    /// into a comment when the grades are exported to a course platform.
+    fn to_text(self, heading: &Heading, version: Option<&str>) -> String {
+        let opening =
+            heading_to_text(heading) + &version.map_or_default(|line| format!("{line}\n\n"));
+        match self {
+            Self::Tests(report) => opening + &reports::terminal::render(report, TEXT_OPTIONS),
+            Self::Failure(details) => opening + details,
+        }
+    }
+
+    fn to_html(self, heading: &Heading, version: Option<&str>) -> String {
+        match self {
+            Self::Tests(report) => {
+                student::graded(heading, version, report, &Timelines::read(report))
+            }
+            Self::Failure(details) => student::ungraded(heading, version, details),
+        }
+    }
+}
 
 impl ReportWriter<'_> {
     /// Computes the points from the test results in `entry`, and stores them in `entry` with an
@@ -169,10 +200,8 @@ impl ReportWriter<'_> {
         self.compute_score(entry);
         let id = &entry.row.id;
         if !entry.row.status.has_report() {
-            return self.write_failure(
-                entry,
-                &results::read_failure_details(&self.folders.submission_folder(id)),
-            );
+            let details = results::read_failure_details(&self.folders.submission_folder(id));
+            return self.write_failure(entry, &details);
         }
         match Report::read(&self.folders.file(id, JSON_REPORT)) {
             Ok(report) => {
@@ -186,12 +215,9 @@ impl ReportWriter<'_> {
                 terminal::warn(&format!("{message}: {error}"));
                 // Rename the old reports for the student and the group, because they may show a
                 // test that has been hidden since they were written.
-                for (page, extension) in
-                    [OWN_PAGE, GROUP_PAGE].iter().flat_map(|page| [(page, "txt"), (page, "html")])
-                {
-                    feedback::rename_outdated(
-                        &self.folders.file(id, &format!("{page}.{extension}")),
-                    )?;
+                for page in [OWN_PAGE, GROUP_PAGE] {
+                    feedback::rename_outdated(&self.folders.file(id, &format!("{page}.txt")))?;
+                    feedback::rename_outdated(&self.folders.file(id, &format!("{page}.html")))?;
                 }
                 Ok(())
             }
@@ -201,9 +227,6 @@ impl ReportWriter<'_> {
     /// Writes the test `report` in its versions for the instructor, the student and, if needed, the
     /// student's group.
     fn write_reports(&self, entry: &JournalEntry, report: &Report) -> Result<()> {
-        let id = &entry.row.id;
-        let write = |file: &str, text: &str| self.folders.write(id, file, text);
-        let options = Options { width: REPORT_WIDTH, color: false };
         let mut full_report = report.clone();
         full_report.overrule_real_clock(self.overrules_real_clock);
         full_report.charge_unsafe_runs(self.charges_unsafe_runs);
@@ -219,28 +242,12 @@ impl ReportWriter<'_> {
             self.scoring.hidden_tests.is_match(test)
         });
         let student_report = self.redactor.redact_report(student_report, &entry.row);
-        let group_report = is_shared(&entry.row).then(|| student_view::for_group(&student_report));
-        let marks = student_report.score.as_ref();
-        let versions = [
-            (FULL_REPORT_STEM, &full_report, self.heading(entry)),
-            (OWN_PAGE, &student_report, self.heading_for_student(entry, marks)),
-        ];
-        let group = group_report
-            .iter()
-            .map(|report| (GROUP_PAGE, report, self.heading_for_group(entry, marks)));
-        write(JSON_REPORT, &reports::json::render(&full_report))?;
-        for (name, report, heading) in versions.into_iter().chain(group) {
-            let version = version_line(entry, name);
-            write(
-                &format!("{name}.txt"),
-                &(opening_text(&heading, version) + &reports::terminal::render(report, options)),
-            )?;
-            if self.writes_html(id) {
-                write(
-                    &format!("{name}.html"),
-                    &student::graded(&heading, version, report, &Timelines::read(report)),
-                )?;
-            }
+        self.folders.write(&entry.row.id, JSON_REPORT, &reports::json::render(&full_report))?;
+        self.write_page(entry, FULL_REPORT_STEM, Body::Tests(&full_report))?;
+        self.write_page(entry, OWN_PAGE, Body::Tests(&student_report))?;
+        if is_shared(&entry.row) {
+            let group_report = student_view::for_group(&student_report);
+            self.write_page(entry, GROUP_PAGE, Body::Tests(&group_report))?;
         }
         Ok(())
     }
@@ -250,27 +257,30 @@ impl ReportWriter<'_> {
     fn write_failure(&self, entry: &JournalEntry, details: &str) -> Result<()> {
         let row = &entry.row;
         self.folders.write(&row.id, results::DETAILS_FILE, details)?;
-        let redacted = &*self.redactor.redact(details, row);
-        let versions = [
-            (FULL_REPORT_STEM, details, self.heading(entry)),
-            (OWN_PAGE, redacted, self.heading_for_student(entry, None)),
-        ];
-        let group =
-            is_shared(row).then(|| (GROUP_PAGE, redacted, self.heading_for_group(entry, None)));
-        for (name, details, heading) in versions.into_iter().chain(group) {
-            let version = version_line(entry, name);
-            self.folders.write(
-                &row.id,
-                &format!("{name}.txt"),
-                &(opening_text(&heading, version) + details),
-            )?;
-            if self.writes_html(&row.id) {
-                self.folders.write(
-                    &row.id,
-                    &format!("{name}.html"),
-                    &student::ungraded(&heading, version, details),
-                )?;
-            }
+        let redacted = self.redactor.redact(details, row);
+        self.write_page(entry, FULL_REPORT_STEM, Body::Failure(details))?;
+        self.write_page(entry, OWN_PAGE, Body::Failure(&redacted))?;
+        if is_shared(row) {
+            self.write_page(entry, GROUP_PAGE, Body::Failure(&redacted))?;
+        }
+        Ok(())
+    }
+
+    /// Writes the report `page`, which is for the instructor, the student or the student's group.
+    fn write_page(&self, entry: &JournalEntry, page: &str, body: Body<'_>) -> Result<()> {
+        let marks = match body {
+            Body::Tests(report) => report.score.as_ref(),
+            Body::Failure(_) => None,
+        };
+        let heading = match page {
+            OWN_PAGE => self.heading_for_student(entry, marks),
+            GROUP_PAGE => self.heading_for_group(entry, marks),
+            _ => self.heading(entry),
+        };
+        let (id, version) = (&entry.row.id, version_line(entry, page));
+        self.folders.write(id, &format!("{page}.txt"), &body.to_text(&heading, version))?;
+        if self.writes_html(id) {
+            self.folders.write(id, &format!("{page}.html"), &body.to_html(&heading, version))?;
         }
         Ok(())
     }
@@ -299,20 +309,13 @@ impl ReportWriter<'_> {
             status: other.row.status,
             reasons: [other.row.path.clone()].into_iter().chain(other.cause.clone()).collect(),
         };
-        let options = Options { width: REPORT_WIDTH, color: false };
-        let content = match (Report::read(&from.join(JSON_REPORT)), self.writes_html(&row.id)) {
-            (Ok(report), true) => {
-                student::graded(&heading, None, &report, &Timelines::read(&report))
-            }
-            (Ok(report), false) => {
-                heading_to_text(&heading) + &reports::terminal::render(&report, options)
-            }
-            (Err(_), true) => {
-                student::ungraded(&heading, None, &results::read_failure_details(from))
-            }
-            (Err(_), false) => heading_to_text(&heading) + &results::read_failure_details(from),
+        let report = Report::read(&from.join(JSON_REPORT));
+        let body = match &report {
+            Ok(report) => Body::Tests(report),
+            Err(_) => Body::Failure(&results::read_failure_details(from)),
         };
-        self.folders.write(&row.id, file, &content)
+        let render = if self.writes_html(&row.id) { Body::to_html } else { Body::to_text };
+        self.folders.write(&row.id, file, &render(body, &heading, None))
     }
 
     /// Returns whether HTML reports are written for the row `id`. Existing HTML reports are updated
@@ -346,19 +349,12 @@ impl ReportWriter<'_> {
             // tests. It lists the tests that the grader stopped because they hung. The body of the
             // report already shows which of the visible tests were stopped.
             let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
-            let adjustment_reason = self.adjustment.why.clone();
-            let reasons = cause
-                .into_iter()
-                .chain(parts)
-                .chain(adjustment_reason)
-                .chain(row.handed_in.notes.iter().cloned());
-            let reasons = reasons.chain(row.grace.map(|days| days.to_string()));
             let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
-            heading = Heading {
-                points,
-                reasons: provisional.into_iter().chain(reasons).collect(),
-                ..heading
-            };
+            let reasons = [provisional, cause, parts, self.adjustment.why.clone()];
+            heading.points = points;
+            heading.reasons = reasons.into_iter().flatten().collect();
+            heading.reasons.extend(row.handed_in.notes.iter().cloned());
+            heading.reasons.extend(row.grace.map(|days| days.to_string()));
         }
         heading.reasons.iter_mut().for_each(|reason| *reason = self.redactor.redact(reason, row));
         heading
@@ -446,13 +442,6 @@ fn hash_json(value: &Value) -> String {
 fn version_line<'a>(entry: &'a JournalEntry, page: &str) -> Option<&'a str> {
     let version = entry.graded_version.as_ref()?;
     Some(if page == GROUP_PAGE { &version.for_group } else { &version.for_student })
-}
-
-/// Formats the beginning of a text report. `version` is a line that says which upload or commit was
-/// graded. This line is a separate paragraph, because the first paragraph must stay short: it is
-/// copied into a comment when the grades are exported to a course platform.
-fn opening_text(heading: &Heading, version: Option<&str>) -> String {
-    heading_to_text(heading) + &version.map_or_default(|line| format!("{line}\n\n"))
 }
 
 /// Formats a report heading as one paragraph of plain text.
