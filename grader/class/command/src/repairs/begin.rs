@@ -133,11 +133,8 @@ impl Repairs {
         context: &RepairContext<'_>,
     ) -> Result<()> {
         let grades = &context.decision.grades;
-        let ids = row_lookup::find_row_ids(
-            "--repair",
-            names,
-            &row_lookup::named_rows(grades, context.members),
-        )?;
+        let rows = row_lookup::named_rows(grades, context.members);
+        let ids = row_lookup::find_row_ids("--repair", names, &rows)?;
         for grade in grades.iter().filter(|grade| ids.contains(&grade.row)) {
             let id = &grade.row;
             let original = context.original_work(grade).ok_or_else(|| {
@@ -224,23 +221,9 @@ impl Repairs {
         let mut remaining_paths = edit.changed.clone();
         let mut has_new = false;
         for original in originals.iter().filter(|original| original.copy_error.is_none()) {
-            let (files, repair, used_paths) =
-                if let Some(subfolder) = edited_subfolder(original, &edit, context.grades) {
-                    let used_paths =
-                        edit.changed.iter().filter(|path| Path::new(path).starts_with(&subfolder));
-                    let files = Files::read(&edit.kept.join(&subfolder), Rules::default());
-                    (
-                        files,
-                        repair_from_edit(original, &edit, &subfolder, context),
-                        used_paths.collect(),
-                    )
-                } else if let Some((files, used_paths)) =
-                    apply_loose_file_edits(original, &edit, context)
-                {
-                    (files, context.new_repair(original, original.root()), used_paths)
-                } else {
-                    continue;
-                };
+            let Some((files, repair, used_paths)) = apply_edit(original, &edit, context) else {
+                continue;
+            };
             let id = &original.grade.row;
             if self.folder(&folder_name(id)).exists() || self.team_repair(original.member).is_some()
             {
@@ -274,6 +257,22 @@ impl Repairs {
         edit.close();
         error.map_or(Ok(has_new), Err)
     }
+}
+
+/// Returns the edited files of `original`, the metadata for a repair with these files, and the
+/// paths in `edit` that the repair uses. Returns `None` if `edit` does not change `original`.
+fn apply_edit<'a>(
+    original: &OriginalWork<'_>,
+    edit: &'a Edit,
+    context: &RepairContext<'_>,
+) -> Option<(Files, Repair, Vec<&'a String>)> {
+    let Some(subfolder) = edited_subfolder(original, edit, context.grades) else {
+        let (files, used_paths) = apply_loose_file_edits(original, edit, context)?;
+        return Some((files, context.new_repair(original, original.root()), used_paths));
+    };
+    let used_paths = edit.changed.iter().filter(|path| Path::new(path).starts_with(&subfolder));
+    let files = Files::read(&edit.kept.join(&subfolder), Rules::default());
+    Some((files, repair_from_edit(original, edit, &subfolder, context), used_paths.collect()))
 }
 
 /// Returns the subfolder of `edit` that contains the submission `original`, or `None` if no file of
@@ -349,11 +348,8 @@ fn repair_from_edit(
     repair.files.extend(changed.map(|path| (path.to_string_lossy().into_owned(), String::new())));
     if let Some(entry) = entry {
         repair.handed_in.clone_from(&entry.row.handed_in);
-        let account = repair.account.clone();
-        let mut graded_hand_ins = context
-            .ledger
-            .hand_ins([account])
-            .filter(|hand_in| hand_in.work().digest == entry.digest);
+        let hand_ins = context.ledger.hand_ins([&original.counted.hand_in.account]);
+        let mut graded_hand_ins = hand_ins.filter(|hand_in| hand_in.work().digest == entry.digest);
         repair.stated_time = graded_hand_ins.find_map(|hand_in| hand_in.stated_time);
     }
     repair

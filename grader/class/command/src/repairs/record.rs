@@ -28,10 +28,8 @@ impl Repairs {
     ) -> Result<Vec<(String, String)>> {
         let mut unedited = Vec::new();
         for (name, repair) in self.repairs_mut() {
-            let changed = difference(
-                &repair.files,
-                &hashes(&recorder.out_folder.join(REPAIRS_FOLDER).join(name)),
-            );
+            let folder = recorder.out_folder.join(REPAIRS_FOLDER).join(name);
+            let changed = difference(&repair.files, &hashes(&folder));
             let Some(account) = account_of(repair, members, ledger) else { continue };
             repair.account.clone_from(&account);
             if changed.is_empty() {

@@ -138,15 +138,15 @@ impl Repairs {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             result => result,
         };
-        let write_result = remove(&temp_folder).and_then(|()| files.write(&temp_folder));
-        let rename_result = write_result
-            .and_then(|()| remove(&folder))
-            .and_then(|()| fs::rename(temp_folder, &folder));
-        rename_result.map_err(|error| {
-            Stop::new(
-                WRITE_FAILED,
-                format!("cannot write the repair folder `{}`: {error}", folder.display()),
-            )
+        let replace = || {
+            remove(&temp_folder)?;
+            files.write(&temp_folder)?;
+            remove(&folder)?;
+            fs::rename(&temp_folder, &folder)
+        };
+        replace().map_err(|error| {
+            let message = format!("cannot write the repair folder `{}`: {error}", folder.display());
+            Stop::new(WRITE_FAILED, message)
         })?;
         // Do not warn about the `toolkit` symlink, because every Rust starter contains it and the
         // grader does not need it.
@@ -203,12 +203,8 @@ impl Repairs {
                     && hand_in.handed_in.commit.is_none()
                     && hand_in.handed_in.repaired.is_empty()
             };
-            let original = ledger
-                .present([&repair.account])
-                .find(is_original)
-                .map(|hand_in| hand_in.stated_time);
-            if let Some(stated_time) = original {
-                repair.stated_time = stated_time;
+            if let Some(original) = ledger.present([&repair.account]).find(is_original) {
+                repair.stated_time = original.stated_time;
                 repair.rows.values_mut().for_each(BTreeMap::clear);
             }
         }
