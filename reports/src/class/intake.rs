@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// A course platform to which students upload their work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Platform {
@@ -18,6 +18,7 @@ pub enum Platform {
     /// The Moodle learning management system.
     Moodle,
     /// Any other platform. Its file names are parsed with a configured pattern.
+    #[default]
     Other,
 }
 

@@ -15,7 +15,7 @@ use class_import_export::roster::{Inbox, UNPACKED};
 use class_import_export::unpack::content;
 use class_import_export::unpack::workspace::Workspace;
 use class_import_export::upload::Upload;
-use class_ledger::branch_answer::Line;
+use class_ledger::branch_answer::{BranchAnswer, Line};
 use class_ledger::doubt::{Doubt, Role};
 use class_ledger::grade::Need;
 use class_ledger::hand_in::{Assumptions, HandIn, HandInId, Reading, Source, Work, WorkKind};
@@ -169,8 +169,7 @@ impl Recorder {
     }
 
     fn read_inbox(&self, account: &str, ledger: &Ledger) -> Result<InboxContents> {
-        let inbox = &self.inboxes[account];
-        let uploads = inbox.upload.after_each_attempt();
+        let uploads = self.inboxes[account].upload.after_each_attempt();
         let mut inbox_contents = InboxContents { hand_ins: Vec::new(), history: None };
         for (attempt, upload) in uploads.iter().enumerate() {
             let earlier_attempt = (attempt + 1 < uploads.len()).then_some(attempt as u64);
@@ -184,12 +183,7 @@ impl Recorder {
             let name = upload.last_names().join(", ");
             let mut source =
                 Source::Upload { name, attempt: attempt as u64, serial: upload.serial() };
-            let repository_at =
-                |index| contents.repository(upload, index).map(|(repository, _)| repository);
-            let repository = repository_at(0).filter(|first| {
-                (1..contents.found.len()).all(|index| repository_at(index).as_ref() == Some(first))
-            });
-            if let Some(folder) = repository {
+            if let Some(folder) = contents.repository(upload) {
                 match self.read_history(&folder, ledger) {
                     Ok(history) => {
                         inbox_contents.history = Some(history);
@@ -203,14 +197,7 @@ impl Recorder {
                     ),
                 }
             }
-            let row_per_package = inbox.root.is_none();
-            let reading = self.build_reading(
-                account,
-                contents,
-                &Assumptions::new(),
-                row_per_package,
-                ledger,
-            )?;
+            let reading = self.build_reading(account, contents, &Assumptions::new(), ledger)?;
             // Record the content hash of a platform upload that has no timestamp. The submission
             // time of such an upload comes from the student list, and that list may be newer than
             // the download.
@@ -236,13 +223,10 @@ impl Recorder {
 
     fn read_history(&self, folder: &Path, ledger: &Ledger) -> std::io::Result<History> {
         let name = names::from_path(folder.trim_prefix(&self.folder));
-        let chosen_commit = ledger.branch_answers.get(&format!("{name}/")).and_then(|ruling| {
-            if let Line::Branch { commit, .. } = &ruling.chosen {
-                Some(commit.as_str())
-            } else {
-                None
-            }
-        });
+        let chosen_commit = match ledger.branch_answers.get(&format!("{name}/")) {
+            Some(BranchAnswer { chosen: Line::Branch { commit, .. }, .. }) => Some(commit.as_str()),
+            _ => None,
+        };
         let known_refs: Vec<&str> =
             chosen_commit.into_iter().chain(self.branch.as_deref()).collect();
         let history = history::read(&Repository::open(folder)?, &known_refs)?;
@@ -259,12 +243,8 @@ impl Recorder {
         assumptions: &Assumptions,
         ledger: &Ledger,
     ) -> Result<Reading> {
-        let is_upload = matches!(hand_in.source, Source::Upload { .. } | Source::WorkingTree);
-        let row_per_package = is_upload && self.inboxes[account].root.is_none();
         let reason = match self.open_hand_in(account, hand_in, assumptions, ledger)? {
-            Ok(contents) => {
-                return self.build_reading(account, contents, assumptions, row_per_package, ledger);
-            }
+            Ok(contents) => return self.build_reading(account, contents, assumptions, ledger),
             Err(reason) => reason,
         };
         let commit = hand_in.handed_in.commit.as_deref().unwrap_or_default();
@@ -273,21 +253,12 @@ impl Recorder {
              Should the student keep the current score? If not, clone the whole repository again, \
              without git's `--filter` option, and run the command again."
         );
-        let doubt = Doubt::new(Topic::Commit, &[account, "gap", short(commit)], &text);
-        Ok(Reading {
-            works: vec![Work {
-                digest: commit.to_owned(),
-                kind: WorkKind::Missing(reason),
-                ..Work::default()
-            }],
-            doubts: vec![
-                doubt.with_possibility(Role::IfBetter).with_accept(
-                    "keep-score",
-                    "keep the current score, without grading that commit",
-                ),
-            ],
-            ..Reading::default()
-        })
+        let doubt = Doubt::new(Topic::Commit, &[account, "gap", short(commit)], &text)
+            .with_possibility(Role::IfBetter)
+            .with_accept("keep-score", "keep the current score, without grading that commit");
+        let kind = WorkKind::Missing(reason);
+        let work = Work { digest: commit.to_owned(), kind, ..Work::default() };
+        Ok(Reading { works: vec![work], doubts: vec![doubt], ..Reading::default() })
     }
 
     /// Unpacks or checks out `hand_in`, and returns its contents. If it is unclear which files to
@@ -302,24 +273,17 @@ impl Recorder {
     ) -> Result<Result<UploadContents<Package>, String>> {
         let subfolder = match &hand_in.source {
             Source::Commit { folder, .. } => folder,
-            Source::Repair { name, .. } => {
-                let folder = self.out_folder.join(REPAIRS_FOLDER).join(name);
-                return self
-                    .open_folder(&folder, &stored_keys::repair_folder(name), assumptions)
-                    .map(Ok);
-            }
+            Source::Repair { name, .. } => return self.open_repair(name, assumptions).map(Ok),
             Source::WorkingTree => {
-                return self
-                    .open_upload(account, &self.inboxes[account].upload, None, assumptions)
-                    .map(Ok);
+                let upload = &self.inboxes[account].upload;
+                return self.open_upload(account, upload, None, assumptions).map(Ok);
             }
             Source::Upload { attempt, .. } => {
                 let uploads = self.inboxes[account].upload.after_each_attempt();
                 let earlier_attempt =
                     Some(*attempt).filter(|attempt| attempt + 1 < uploads.len() as u64);
-                return self
-                    .open_upload(account, &uploads[*attempt as usize], earlier_attempt, assumptions)
-                    .map(Ok);
+                let upload = &uploads[*attempt as usize];
+                return self.open_upload(account, upload, earlier_attempt, assumptions).map(Ok);
             }
         };
         let history = ledger.history(account).expect("a commit has a repository");
@@ -331,10 +295,8 @@ impl Recorder {
             (files, Ok(notes)) => (files, notes),
             (_, Err(reason)) => return Ok(Err(reason)),
         };
-        let upload = Upload::named(
-            history.name.clone().into(),
-            files.join(subfolder).components().collect(),
-        );
+        let graded_folder = files.join(subfolder).components().collect();
+        let upload = Upload::named(history.name.clone().into(), graded_folder);
         let workspace =
             workspace.part(&workspace_name(&format!("{} {subfolder}", short(commit)), assumptions));
         let reader = Reader { finder: &self.finder, assumptions, has_one_row: true };
@@ -361,55 +323,40 @@ impl Recorder {
         let reader =
             Reader { finder: &self.finder, assumptions, has_one_row: listed_root.is_some() };
         let workspace = self.workspace.part(&workspace_name(&name, assumptions));
-        Ok(reader.read(
-            upload,
-            listed_root.or(parent_folder).unwrap_or(&self.folder),
-            &workspace,
-        )?)
+        let root = listed_root.or(parent_folder).unwrap_or(&self.folder);
+        Ok(reader.read(upload, root, &workspace)?)
     }
 
-    /// Reads `folder` as if it were an upload. If `folder` contains only source files and no
-    /// package, combines these files with a copy of the starter code. The combined package is
-    /// written to the workspace folder `name`.
-    fn open_folder(
+    /// Reads the folder of the repair `name` as if it were an upload. If the folder contains only
+    /// source files and no package, combines these files with a copy of the starter code.
+    fn open_repair(
         &self,
-        folder: &Path,
         name: &str,
         assumptions: &Assumptions,
     ) -> Result<UploadContents<Package>> {
-        let canonical = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
-        let upload =
-            Upload::named(folder.file_name().unwrap_or_default().into(), canonical.clone());
+        let folder = self.out_folder.join(REPAIRS_FOLDER).join(name);
+        let folder = folder.canonicalize().unwrap_or(folder);
         let reader = Reader { finder: &self.finder, assumptions, has_one_row: true };
-        Ok(reader.read(
-            &upload,
-            &canonical,
-            &self.workspace.part(&workspace_name(name, assumptions)),
-        )?)
+        let workspace =
+            self.workspace.part(&workspace_name(&stored_keys::repair_folder(name), assumptions));
+        Ok(reader.read(&Upload::named(name.into(), folder.clone()), &folder, &workspace)?)
     }
 
     /// Converts the `contents` of an upload to a `Reading`, the form in which the ledger stores
-    /// them. If `row_per_package` is true and the upload has several packages, also records the
-    /// folder of each package. That folder becomes part of the package's row ID in the class
-    /// summary.
+    /// them.
     fn build_reading(
         &self,
         account: &str,
         contents: UploadContents<Package>,
         assumptions: &Assumptions,
-        row_per_package: bool,
         ledger: &Ledger,
     ) -> Result<Reading> {
         let work = |found: &Found<Package>| {
             let relative_path = found.path.strip_prefix(&contents.folder).unwrap_or(&found.path);
-            let folder = (row_per_package && contents.found.len() > 1)
-                .then(|| names::from_path(relative_path));
+            let folder = contents.has_folder_in_row_id.then(|| names::from_path(relative_path));
             let is_unreadable = contents.is_unreadable && found.package.is_err();
-            Ok(Work {
-                folder,
-                is_unreadable,
-                ..self.build_work(account, found, contents.is_work, ledger)?
-            })
+            let work = self.build_work(account, found, contents.is_work, ledger)?;
+            Ok(Work { folder, is_unreadable, ..work })
         };
         let mut works: Vec<Work> = contents.found.iter().map(work).collect::<Result<_>>()?;
         works.shrink_to_fit();

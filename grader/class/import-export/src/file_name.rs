@@ -6,7 +6,7 @@ use regex_lite::Regex;
 use reports::class::Platform;
 
 /// The information parsed from the name of a file or folder in a download.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ParsedName {
     pub(crate) platform: Platform,
     /// The name of the student or group that uploaded the file.
@@ -46,26 +46,6 @@ pub(crate) fn compile_regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("a valid pattern")
 }
 
-impl ParsedName {
-    /// Creates a parsed name for `platform` in which all other fields are empty.
-    pub(crate) fn empty(platform: Platform) -> Self {
-        let (owner, user_id, email, school_id, time, original) = Default::default();
-        let (attempt, is_late, file_id) = Default::default();
-        Self {
-            platform,
-            owner,
-            user_id,
-            email,
-            school_id,
-            attempt,
-            time,
-            is_late,
-            file_id,
-            original,
-        }
-    }
-}
-
 /// Splits `name` into the name without its copy number, and that number. For example, `raft (2).go`
 /// gives `raft.go` and 2. The number is 0 if the name has no copy number.
 ///
@@ -73,18 +53,16 @@ impl ParsedName {
 /// usually not a copy of `student`.
 pub fn without_copy_number(name: &str, with_dash: bool) -> (String, u64) {
     let may_be_copy = name.contains('(') || (with_dash && name.contains('-'));
-    let copy =
-        may_be_copy.then(|| COPY_NUMBER_REGEX.captures(name)).flatten().and_then(|captures| {
-            let number = captures.get(2).or(captures.get(3).filter(|_| with_dash))?;
-            Some((
-                format!("{}{}", &captures[1], &captures[4]),
-                number.as_str().parse().unwrap_or(UUID_COPY_NUMBER),
-            ))
-        });
-    // Strip repeatedly, because a student may upload a copy twice, as in `raft (1)-1.go`.
-    let strip_again =
-        |(name, number): (String, u64)| (without_copy_number(&name, with_dash).0, number);
-    copy.map_or_else(|| (name.to_owned(), 0), strip_again)
+    if may_be_copy
+        && let Some(captures) = COPY_NUMBER_REGEX.captures(name)
+        && let Some(number) = captures.get(2).or(captures.get(3).filter(|_| with_dash))
+    {
+        // Strip repeatedly, because a student may upload a copy twice, as in `raft (1)-1.go`.
+        let shorter_name = format!("{}{}", &captures[1], &captures[4]);
+        let (original, _) = without_copy_number(&shorter_name, with_dash);
+        return (original, number.as_str().parse().unwrap_or(UUID_COPY_NUMBER));
+    }
+    (name.to_owned(), 0)
 }
 
 #[cfg(test)]

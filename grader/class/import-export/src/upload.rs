@@ -14,7 +14,7 @@ use crate::unpack::refusal::Refusal;
 use handin::folders::files_below;
 
 /// All files and folders that one student or group uploaded.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Upload {
     /// The name of the upload. This is the platform's ID for the owner, or the name of the uploaded
     /// folder or archive.
@@ -30,7 +30,7 @@ pub struct Upload {
 }
 
 /// One file or folder of an upload.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Part {
     /// The path of the file or folder on disk.
     pub path: PathBuf,
@@ -79,14 +79,7 @@ impl Person {
 impl Part {
     pub(crate) fn new(path: PathBuf) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Self {
-            path,
-            name,
-            attempt: Attempt::default(),
-            rank: 0,
-            is_receipt: false,
-            original_hash: None,
-        }
+        Self { path, name, ..Self::default() }
     }
 
     /// Returns the files below this part if the part is a folder. Otherwise returns the part
@@ -106,8 +99,7 @@ impl Part {
 impl Upload {
     /// Creates an upload that contains no files yet.
     pub(crate) fn new(name: PathBuf) -> Self {
-        let handed_in = HandedIn::default();
-        Self { name, parts: Vec::new(), people: Vec::new(), handed_in, rejection_reason: None }
+        Self { name, ..Self::default() }
     }
 
     /// Creates an upload called `name` that consists of the single file or folder at `path`.
@@ -139,13 +131,8 @@ impl Upload {
 
     /// Returns the names of the files in the last attempt of the upload.
     pub fn last_names(&self) -> Vec<String> {
-        self.attempts()
-            .into_values()
-            .next_back()
-            .into_iter()
-            .flatten()
-            .map(Part::display_name)
-            .collect()
+        let last_attempt = self.attempts().into_values().next_back().unwrap_or_default();
+        last_attempt.into_iter().map(Part::display_name).collect()
     }
 
     /// Returns the highest file ID in the upload, if the platform numbers all files of a class in
@@ -190,10 +177,9 @@ impl Upload {
     /// download.
     pub(crate) fn add(&mut self, part: Part, extraction: Extraction) {
         self.handed_in.notes.extend(extraction.notes());
-        self.rejection_reason = self
-            .rejection_reason
-            .take()
-            .or_else(|| extraction.refusal.map(|reason| reason.about_file(&part.display_name())));
+        if let Some(reason) = extraction.refusal {
+            self.rejection_reason.get_or_insert_with(|| reason.about_file(&part.display_name()));
+        }
         self.handed_in.is_late = self.handed_in.is_late.max(part.attempt.is_late);
         self.handed_in.time = self.handed_in.time.max(part.attempt.time);
         // Allocate space for only one part at first, because most uploads have one part and a class

@@ -70,18 +70,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         let facts: Vec<&str> = [&*self.upload_name].into_iter().chain(hashes).collect();
         let mut doubt =
             Doubt::new(Topic::Upload, &facts, &format!("{reason}. Which one should be graded?"));
-        for (option, label) in
-            options.iter().zip(answer_labels(options.iter().map(|option| &option.name)))
-        {
+        let labels = answer_labels(options.iter().map(|option| &option.name));
+        for (option, label) in options.iter().zip(labels) {
             let newest =
                 Timestamp::from_second(option.modified).ok().filter(|_| option.modified > 0);
-            let date =
-                newest.map(|time| time.strftime(", last modified %Y-%m-%d %H:%M").to_string());
-            doubt = doubt.with_answer(
-                &label,
-                &format!("grade `{label}`{}", date.unwrap_or_default()),
-                option.role,
-            );
+            let date = newest
+                .map_or_default(|time| time.strftime(", last modified %Y-%m-%d %H:%M").to_string());
+            doubt = doubt.with_answer(&label, &format!("grade `{label}`{date}"), option.role);
             doubt.files.push(absolute_path_string(&option.path));
         }
         doubt
@@ -137,11 +132,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 hash: content_hash(&part.path).to_string(),
                 path: part.path.clone(),
                 modified: 0,
-                role: if part.rank == duplicates[0].rank {
-                    Role::IfDifferent
-                } else {
-                    Role::IfBetter
-                },
+                role: alternative_role(part.rank == duplicates[0].rank),
             };
             let has_code =
                 |part: &&Part| matches!(FileKind::detect(&part.path), FileKind::Source(_));
@@ -161,16 +152,13 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     }
 
     fn grading_options(&self, candidates: &[Candidate<F::Package>]) -> Vec<GradingOption> {
+        let sort_key = |candidate: &Candidate<F::Package>| candidate.location.sort_key();
         let to_option = |candidate: &Candidate<F::Package>| GradingOption {
             name: candidate.location.name.clone(),
             hash: candidate.digest(self.finder),
             path: candidate.location.folder.clone(),
             modified: candidate.location.modified,
-            role: if candidate.location.sort_key() == candidates[0].location.sort_key() {
-                Role::IfDifferent
-            } else {
-                Role::IfBetter
-            },
+            role: alternative_role(sort_key(candidate) == sort_key(&candidates[0])),
         };
         candidates.iter().map(to_option).collect()
     }
@@ -185,12 +173,12 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
     /// Chooses which of the `candidates` to grade, and records a question for the instructor if the
     /// choice is uncertain. `latest` is the student's most recent upload attempt. Returns `None` if
     /// there are no candidates.
-    pub(crate) fn choose_candidate(
+    pub(crate) fn choose_candidate<'b>(
         &mut self,
-        candidates: &[Candidate<F::Package>],
+        candidates: &'b [Candidate<F::Package>],
         latest: Attempt,
         notes: &mut Vec<String>,
-    ) -> Option<Candidate<F::Package>> {
+    ) -> Option<&'b Candidate<F::Package>> {
         let mut best = candidates.first()?;
         let is_latest = best.location.attempt == latest;
         if candidates.len() > 1 {
@@ -204,7 +192,7 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
                 best.location.name
             ));
         }
-        Some(best.clone())
+        Some(best)
     }
 
     /// Asks the instructor about `all_files`, which the student uploaded but which are not tested.
@@ -254,20 +242,15 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
         if untested.len() < all_files.len() {
             // Versions up to 1.1 of the grader also included irrelevant files in this question,
             // which gave it a different ID. Accept answers to the old ID too.
-            doubt = doubt.with_former_id(&[
-                &self.upload_name,
-                &facts(&all_files.iter().collect::<Vec<_>>()),
-            ]);
+            let former_facts = facts(&all_files.iter().collect::<Vec<_>>());
+            doubt = doubt.with_former_id(&[&self.upload_name, &former_facts]);
         }
         doubt.files = untested.iter().map(|file| absolute_path_string(&file.path)).collect();
         let versions = versions::group_files(&untested);
         let labels = answer_labels(versions.iter().map(|version| &version[0].0.name));
         for (index, (version, label)) in versions.iter().zip(&labels).enumerate() {
-            doubt = doubt.with_answer(
-                label,
-                &format!("test {}", versions::describe(version)),
-                Role::IfBetter,
-            );
+            let meaning = format!("test {}", versions::describe(version));
+            doubt = doubt.with_answer(label, &meaning, Role::IfBetter);
             doubt.choices[index].key = Some(stored_keys::version_choice(&versions::key(version)));
             doubt.choices[index].may_be_incomplete =
                 versions::may_be_incomplete(version, all_files);
@@ -298,14 +281,12 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             let mut doubt = Doubt::new(Topic::Upload, &facts, &text)
                 .with_problem_key(&stored_keys::unreadable_upload(key))
                 .with_former_id(&[&id_of(&oldest_facts), &content])
-                .with_former_id(&oldest_facts);
+                .with_former_id(&oldest_facts)
+                .with_possibility(Role::IfBetter)
+                .with_accept("keep-score", "keep the current score");
             doubt.files =
                 upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
-            self.answer_or_record(
-                doubt
-                    .with_possibility(Role::IfBetter)
-                    .with_accept("keep-score", "keep the current score"),
-            );
+            self.answer_or_record(doubt);
         }
     }
 
@@ -367,6 +348,11 @@ impl<'a, F: Finder> DoubtCollector<'a, F> {
             false => doubt.with_accept("first-choice", KEEP_FIRST_TEXT),
         })
     }
+}
+
+/// Returns the role of an option that is not graded by default.
+fn alternative_role(is_as_likely: bool) -> Role {
+    if is_as_likely { Role::IfDifferent } else { Role::IfBetter }
 }
 
 /// Returns the text of the question about the untested files `file_names`.

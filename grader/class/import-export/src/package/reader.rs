@@ -11,6 +11,7 @@ use super::finder::{Finder, Found, NoPackage};
 use super::search::{Candidate, Location, Search};
 use super::untested::{self, SearchRoot};
 use super::versions;
+use crate::git::repository::find_enclosing;
 use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::Workspace;
 use crate::upload::{Attempt, Part, Upload};
@@ -31,6 +32,7 @@ pub struct Reader<'a, F> {
 /// The packages and notes that were read from an upload. The packages come from the latest attempt
 /// that contains student work, if there is such an attempt.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct UploadContents<S> {
     /// The folder in which the packages were found.
     pub folder: PathBuf,
@@ -56,6 +58,8 @@ pub struct UploadContents<S> {
     /// Whether each package gets a separate row in the summary, because there is no reason to
     /// prefer the first package.
     pub has_row_each: bool,
+    /// Whether the folder of a package becomes part of the package's row ID in the summary.
+    pub has_folder_in_row_id: bool,
 }
 
 impl<F: Finder> Reader<'_, F> {
@@ -96,15 +100,10 @@ impl<F: Finder> Reader<'_, F> {
         // If no student work was found, use a package with the unchanged starter code. If there is
         // no package at all, use the most deeply nested folder that was searched. The error message
         // for that folder explains why no package was found.
-        let mut best =
-            doubts.choose_candidate(&search.with_work, latest, &mut notes).or_else(|| {
-                search
-                    .without_work
-                    .iter()
-                    .rfind(|candidate| candidate.finds.has_any())
-                    .or(search.without_work.last())
-                    .cloned()
-            });
+        let with_starter = search.without_work.iter().rfind(|candidate| candidate.finds.has_any());
+        let fallback = with_starter.or(search.without_work.last());
+        let chosen = doubts.choose_candidate(&search.with_work, latest, &mut notes);
+        let mut best = chosen.or(fallback).cloned();
         let original = best.as_ref().map(|best| best.location.folder.clone());
         if let Some(best) = &mut best {
             let roots = roots_to_search_for_untested(best, &search, &attempts);
@@ -139,6 +138,7 @@ impl<F: Finder> Reader<'_, F> {
         Ok(UploadContents {
             original_folder: original.unwrap_or_else(|| folder.clone()),
             has_row_each: has_row_each && found.len() > 1,
+            has_folder_in_row_id: !self.has_one_row && found.len() > 1,
             folder,
             found,
             is_work,
@@ -152,17 +152,19 @@ impl<F: Finder> Reader<'_, F> {
 }
 
 impl<S> UploadContents<S> {
-    /// Finds the Git repository in `upload` that contains the package at `index`. Returns the root
-    /// of the repository and the path of the package in the original upload.
-    pub fn repository(&self, upload: &Upload, index: usize) -> Option<(PathBuf, PathBuf)> {
+    /// Returns the root of the Git repository in `upload` that contains all packages, if there is
+    /// such a repository.
+    pub fn repository(&self, upload: &Upload) -> Option<PathBuf> {
         let is_top =
             |part: &&Part| part.path == self.original_folder && upload.handed_in.platform.is_none();
         let top = &upload.parts.iter().find(is_top)?.path;
-        let path = &self.found[index].path;
-        let original_path = path
-            .strip_prefix(&self.folder)
-            .map_or(path.clone(), |relative| self.original_folder.join(relative));
-        Some((crate::git::repository::find_enclosing(&original_path, top)?, original_path))
+        let mut repositories = self.found.iter().map(|Found { path, .. }| {
+            let original_path =
+                path.strip_prefix(&self.folder).map(|relative| self.original_folder.join(relative));
+            find_enclosing(original_path.as_ref().unwrap_or(path), top)
+        });
+        let first = repositories.next()??;
+        repositories.all(|other| other.as_ref() == Some(&first)).then_some(first)
     }
 }
 

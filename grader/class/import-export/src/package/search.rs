@@ -17,7 +17,7 @@ use xxhash_rust::xxh3::Xxh3Default;
 
 use super::finder::{Finder, Gradable, SearchResult, question_digest};
 use crate::file_name::without_copy_number;
-use crate::unpack::archive::{self, UnpackError};
+use crate::unpack::archive;
 use crate::unpack::extract::{self, Extraction, Usage};
 use crate::unpack::refusal::Refusal;
 use crate::unpack::workspace::{self, Workspace};
@@ -38,7 +38,7 @@ const INITIAL_SEARCH_DEPTH: usize = 5;
 const MAX_HASHED_BYTES: u64 = 1 << 30;
 
 /// A folder that may contain a submission.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Location {
     pub(crate) folder: PathBuf,
     /// Symlinks are followed only if their target is inside this folder.
@@ -96,20 +96,18 @@ pub(crate) struct Search<'a, F: Finder> {
 
 impl<'a, F: Finder> Search<'a, F> {
     pub(crate) fn new(finder: &'a F, workspace: &'a Workspace) -> Self {
-        let (usage, archive_count, folder_counts, opened_archives, locations) = Default::default();
-        let (notes, failures, with_work, without_work) = Default::default();
         Self {
             finder,
             workspace,
-            usage,
-            archive_count,
-            folder_counts,
-            opened_archives,
-            locations,
-            notes,
-            failures,
-            with_work,
-            without_work,
+            usage: Usage::default(),
+            archive_count: 0,
+            folder_counts: BTreeMap::new(),
+            opened_archives: BTreeSet::new(),
+            locations: Vec::new(),
+            notes: Vec::new(),
+            failures: Vec::new(),
+            with_work: Vec::new(),
+            without_work: Vec::new(),
         }
     }
 
@@ -119,15 +117,13 @@ impl<'a, F: Finder> Search<'a, F> {
         let (mut locations, mut archives, mut files) = (Vec::new(), Vec::new(), Vec::new());
         for part in parts.iter().cloned() {
             let is_outside = part.path.canonicalize().is_ok_and(|real| !real.starts_with(root));
-            match () {
-                () if is_outside || !part.path.is_file() => {
-                    locations.push(Location {
-                        root: root.to_owned(),
-                        ..Location::from_part(&part, &part.path)
-                    });
-                }
-                () if archive::is_archive(&part.path) => archives.push(part),
-                () => files.push(part),
+            if is_outside || !part.path.is_file() {
+                let location = Location::from_part(&part, &part.path);
+                locations.push(Location { root: root.to_owned(), ..location });
+            } else if archive::is_archive(&part.path) {
+                archives.push(part);
+            } else {
+                files.push(part);
             }
         }
         locations.extend(self.gather_single_files(&files)?);
@@ -139,10 +135,8 @@ impl<'a, F: Finder> Search<'a, F> {
             let workspace = self.next_workspace("laid");
             match self.finder.overlay_on_starter(&location.folder, &finds, &workspace)? {
                 Some(finds) => {
-                    with_work.push(Candidate {
-                        location: Location { has_single_files: true, ..location },
-                        finds,
-                    });
+                    let location = Location { has_single_files: true, ..location };
+                    with_work.push(Candidate { location, finds });
                 }
                 None => self.without_work.push(Candidate { location, finds }),
             }
@@ -199,8 +193,7 @@ impl<'a, F: Finder> Search<'a, F> {
                     for file in files {
                         extraction.usage.add_file(file.path.metadata()?.len())?;
                         let name = Path::new(&file.name).file_name().or(file.path.file_name());
-                        fs::copy(&file.path, to.join(name.unwrap_or_default()))
-                            .map_err(UnpackError::Disk)?;
+                        fs::copy(&file.path, to.join(name.unwrap_or_default()))?;
                     }
                     Ok(())
                 })
@@ -216,10 +209,8 @@ impl<'a, F: Finder> Search<'a, F> {
 
     fn unpack(&mut self, part: &Part, nesting: usize) -> Result<Option<Location>> {
         let (folder, extraction) = self.extract(part)?;
-        Ok(self.record_extraction(
-            Location { nesting, ..Location::from_part(part, &folder) },
-            extraction,
-        ))
+        let location = Location { nesting, ..Location::from_part(part, &folder) };
+        Ok(self.record_extraction(location, extraction))
     }
 
     fn extract(&mut self, part: &Part) -> Result<(PathBuf, Extraction)> {
@@ -304,11 +295,8 @@ impl<'a, F: Finder> Search<'a, F> {
                 }
             };
             let problem = format!("the upload contains more than {limit}");
-            self.failures.push(Refusal::new(
-                &key,
-                &problem,
-                "submit all files in a single archive",
-            ));
+            let advice = "submit all files in a single archive";
+            self.failures.push(Refusal::new(&key, &problem, advice));
             break;
         }
         Ok(candidates)
@@ -350,10 +338,8 @@ impl Location {
             root: folder.to_owned(),
             name: harmless::line(&part.path.file_name().unwrap_or_default().to_string_lossy()),
             attempt: part.attempt,
-            has_single_files: false,
             rank: part.rank,
-            nesting: 0,
-            modified: 0,
+            ..Self::default()
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Decides whether one source file is a version of another, by comparing their lines or their
 //! names.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use xxhash_rust::xxh3::xxh3_64;
@@ -11,18 +12,16 @@ use crate::files::{self, Links, MAX_SMALL_FILE_BYTES};
 pub(crate) struct SourceText {
     pub(crate) path: PathBuf,
     pub(crate) content: String,
-    /// The sorted hashes of the distinct lines in the file. Lines of up to three bytes are omitted,
-    /// because any source file may contain them.
-    line_hashes: Vec<u64>,
+    /// The hashes of the lines in the file. Lines of up to three bytes are omitted, because any
+    /// source file may contain them.
+    line_hashes: BTreeSet<u64>,
 }
 
 impl SourceText {
     pub(crate) fn read(path: &Path) -> Option<Self> {
         let text = files::text(path, MAX_SMALL_FILE_BYTES, Links::Refused).ok()?;
         let lines = text.lines().map(str::trim_ascii).filter(|line| line.len() > 3);
-        let mut line_hashes: Vec<u64> = lines.map(|line| xxh3_64(line.as_bytes())).collect();
-        line_hashes.sort_unstable();
-        line_hashes.dedup();
+        let line_hashes = lines.map(|line| xxh3_64(line.as_bytes())).collect();
         Some(Self { path: path.to_owned(), content: text, line_hashes })
     }
 
@@ -31,20 +30,14 @@ impl SourceText {
     pub(crate) fn find_similar<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
         let overlap_with = |other: &'a Self| {
             let (self_count, other_count) = (self.line_hashes.len(), other.line_hashes.len());
-            let shared = self
-                .line_hashes
-                .iter()
-                .filter(|hash| other.line_hashes.binary_search(hash).is_ok());
-            let shared = shared.count();
+            let shared = self.line_hashes.intersection(&other.line_hashes).count();
             let is_close = shared * 2 >= self_count.min(other_count)
                 && shared * 5 >= self_count.max(other_count).max(1);
             is_close.then_some((shared, other))
         };
-        tested
-            .iter()
-            .filter_map(overlap_with)
-            .max_by_key(|(shared, _)| *shared)
-            .map(|(_, other)| other)
+        let (_, closest) =
+            tested.iter().filter_map(overlap_with).max_by_key(|(shared, _)| *shared)?;
+        Some(closest)
     }
 
     /// Returns the file in `tested` that this file is named after. For example, `raft_final.py` is

@@ -10,7 +10,7 @@
 //! uses neither the toolkit's libraries nor its protocol, such as a script that plots a log, is
 //! marked as unrelated. A patch is reported regardless of the submission's language.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,7 @@ pub(crate) struct Untested {
     /// The path of the file within the upload, as shown in messages.
     pub(crate) name: String,
     pub(crate) hash: u64,
-    pub(crate) is_source: bool,
+    kind: FileKind,
     pub(crate) path: PathBuf,
     /// The tested file that this file seems to be another version of, if there is one.
     pub(crate) version_of: Option<PathBuf>,
@@ -60,8 +60,8 @@ struct TestedFiles {
     /// The files that the course overwrites with its own versions. They are not in `files`.
     overwritten: BTreeSet<PathBuf>,
     texts: OnceCell<Vec<SourceText>>,
-    /// Caches the result of `accepts_language`, because a Go lab comes with about a hundred files.
-    accepted_languages: RefCell<Vec<(Language, bool)>>,
+    /// The type of each of the `files`. Cached, because a Go lab comes with about a hundred files.
+    kinds: OnceCell<Vec<FileKind>>,
 }
 
 impl TestedFiles {
@@ -76,7 +76,7 @@ impl TestedFiles {
             has_package: best.finds.has_any(),
             overwritten,
             texts: OnceCell::new(),
-            accepted_languages: RefCell::default(),
+            kinds: OnceCell::new(),
         }
     }
 
@@ -91,21 +91,16 @@ impl TestedFiles {
     /// Python script cannot replace a file of a Rust solution. Each Go package counts as a separate
     /// `Language`, so files from a lab's other Go packages are excluded too.
     fn accepts_language(&self, language: &Language) -> bool {
-        let mut cache = self.accepted_languages.borrow_mut();
-        if let Some((_, is_accepted)) = cache.iter().find(|(other, _)| other == language) {
-            return *is_accepted;
-        }
+        let detect_all = || self.files.iter().map(|file| FileKind::detect(file)).collect();
         // If the list of tested files is empty, the student's source files could not be determined
         // from the configured command. A file in any language may then be the solution.
-        let is_accepted = *language == Language::Changes
+        *language == Language::Changes
             || self.files.is_empty()
-            || self.files.iter().any(|file| match FileKind::detect(file) {
-                FileKind::Source(tested @ Language::Go(_)) => tested == *language,
-                FileKind::Source(tested) => tested == *language || !self.is_work,
+            || self.kinds.get_or_init(detect_all).iter().any(|kind| match kind {
+                FileKind::Source(tested @ Language::Go(_)) => tested == language,
+                FileKind::Source(tested) => tested == language || !self.is_work,
                 _ => false,
-            });
-        cache.push((language.clone(), is_accepted));
-        is_accepted
+            })
     }
 
     /// Returns `true` if `file` is named like a test, but resembles a tested file. Such a file may
@@ -141,9 +136,9 @@ impl TestedFiles {
 
     /// Finds the tested file of which `file` is another version. Marks `file` as unrelated if there
     /// is no such file, and `file` cannot be a solution.
-    fn relate(&self, mut file: Untested, kind: FileKind) -> Untested {
-        if let FileKind::Source(language) = kind
-            && language != Language::Changes
+    fn relate(&self, file: &mut Untested) {
+        if let FileKind::Source(language) = &file.kind
+            && *language != Language::Changes
             && !file.is_overwritten
             && !self.texts().is_empty()
             && let Some(text) = SourceText::read(&file.path)
@@ -157,7 +152,6 @@ impl TestedFiles {
             file.version_of = other.map(|text| text.path.clone());
             file.is_unrelated |= other.is_none() && !may_solve;
         }
-        file
     }
 }
 
@@ -172,11 +166,10 @@ pub(crate) fn find_files<F: Finder>(
     let mut found = collect_files(roots, &tested, search)?;
     if !found.is_empty() {
         let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
-        found.retain(|(file, _)| !copies.contains(&file.hash));
+        found.retain(|file| !copies.contains(&file.hash));
     }
-    let mut found: Vec<Untested> =
-        found.into_iter().map(|(file, kind)| tested.relate(file, kind)).collect();
-    found.sort_by_key(|file| (!file.is_source, file.name.clone()));
+    found.iter_mut().for_each(|file| tested.relate(file));
+    found.sort_by_key(|file| (!matches!(file.kind, FileKind::Source(_)), file.name.clone()));
     Ok(found)
 }
 
@@ -186,7 +179,7 @@ fn collect_files<F: Finder>(
     mut roots: Vec<SearchRoot>,
     tested: &TestedFiles,
     search: &mut Search<'_, F>,
-) -> Result<Vec<(Untested, FileKind)>> {
+) -> Result<Vec<Untested>> {
     let mut found = Vec::new();
     let mut archives = BTreeSet::new();
     while let Some(root) = roots.pop() {
@@ -211,16 +204,15 @@ fn collect_files<F: Finder>(
                 continue;
             }
             let is_replaced = |name: &OsStr| root.replaced_names.contains(&*name.to_string_lossy());
-            let untested = Untested {
+            found.push(Untested {
                 name,
                 hash: content_hash(&file),
-                is_source: matches!(kind, FileKind::Source(_)),
+                kind,
                 version_of: None,
                 is_unrelated: file.file_name().is_some_and(is_replaced),
                 is_overwritten: tested.overwritten.contains(&file),
                 path: file,
-            };
-            found.push((untested, kind));
+            });
         }
     }
     Ok(found)

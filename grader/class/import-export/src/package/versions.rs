@@ -20,7 +20,6 @@ use super::finder::Finder;
 use super::search::{Candidate, Search};
 use super::similarity::{file_name, file_stem, is_named_after};
 use super::untested::Untested;
-use crate::unpack::archive::UnpackError;
 use crate::unpack::extract::{Extraction, Usage};
 use crate::unpack::workspace::Workspace;
 use crate::{Result, stored_keys};
@@ -134,8 +133,8 @@ pub(crate) fn copy_with_version<F: Finder>(
                     continue;
                 };
                 extraction.usage.add_file(metadata.len())?;
-                fs::create_dir_all(to.parent().unwrap_or(&to)).map_err(UnpackError::Disk)?;
-                fs::copy(from, to).map_err(UnpackError::Disk)?;
+                fs::create_dir_all(to.parent().unwrap_or(&to))?;
+                fs::copy(from, to)?;
             }
             Ok(())
         })

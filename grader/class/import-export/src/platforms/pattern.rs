@@ -132,11 +132,8 @@ fn compile(pattern: &str) -> Result<Regex> {
     let head = head.filter(|head| head.chars().nth_back(1) == Some('%'));
     let body = match head {
         Some(head) => {
-            format!(
-                r"{}(?:{}|\.\w+)?",
-                translate_to_regex(head)?,
-                translate_to_regex(&pattern[head.len()..])?
-            )
+            let file_part = &pattern[head.len()..];
+            format!(r"{}(?:{}|\.\w+)?", translate_to_regex(head)?, translate_to_regex(file_part)?)
         }
         None => translate_to_regex(pattern)?,
     };
@@ -247,19 +244,17 @@ fn to_parsed_name(captures: &Captures<'_>, title: &str) -> ParsedName {
         let half = text("half").unwrap_or_default();
         Some(format!("{}-{}-{} {hour}:{minute}:{second} {half}", year?, month?, day?))
     };
+    let user_id = OWNER_FIELDS.iter().find_map(|field| texts.get(field));
     ParsedName {
+        platform: PLATFORM.id,
         owner: texts.get("name").cloned(),
-        user_id: OWNER_FIELDS
-            .iter()
-            .find_map(|field| texts.get(field))
-            .cloned()
-            .unwrap_or_default(),
+        user_id: user_id.cloned().unwrap_or_default(),
         email: texts.get("email").cloned(),
         school_id: texts.get("login").or(texts.get("sid")).cloned(),
         attempt: text("attempt").and_then(|number| number.parse().ok()).unwrap_or(0),
         time: text("time").or_else(time_from_parts),
         original: text("file").unwrap_or_else(|| whole.to_owned()),
-        ..ParsedName::empty(PLATFORM.id)
+        ..ParsedName::default()
     }
 }
 

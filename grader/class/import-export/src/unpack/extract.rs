@@ -186,17 +186,12 @@ impl Extraction {
         self.usage.entries += 1;
         self.usage.stream_bytes = self.usage.stream_bytes.saturating_add(entry.stream_size);
         self.usage.check_limits()?;
-        let mut parts = Vec::new();
-        for part in path.components() {
-            match part {
-                Component::Normal(name) => parts.push(name),
-                Component::CurDir => {}
-                _ => {
-                    self.escapes.add(path);
-                    return Ok(false);
-                }
-            }
+        let is_inside = |part| matches!(part, Component::Normal(_) | Component::CurDir);
+        if !path.components().all(is_inside) {
+            self.escapes.add(path);
+            return Ok(false);
         }
+        let parts: Vec<&OsStr> = path.iter().filter(|part| *part != ".").collect();
         if parts.is_empty() || self.should_skip(&parts) {
             return Ok(false);
         }

@@ -27,12 +27,13 @@ pub(super) fn parse(name: &str) -> Option<ParsedName> {
     let captures = name.contains('_').then(|| FILE_NAME_REGEX.captures(name))??;
     let text = |group| captures.get(group).map(|part| part.as_str().to_owned());
     Some(ParsedName {
+        platform: Platform::Canvas,
         owner: text(3).filter(|owner| !owner.is_empty()),
         user_id: text(2).or(text(5))?,
         is_late: Some(text(1).or(text(4)).is_some()),
         file_id: Some(text(6).map_or(Some(0), |id| id.parse().ok())?),
         original: text(7).or(text(8))?,
-        ..ParsedName::empty(Platform::Canvas)
+        ..ParsedName::default()
     })
 }
 

@@ -62,10 +62,11 @@ fn parse_name(name: &str) -> Option<ParsedName> {
         name.contains("_assignsubmission_").then(|| FILE_NAME_REGEX.captures(name))??;
     let original = captures.get(4).filter(|name| !name.is_empty()).or(captures.get(3))?;
     Some(ParsedName {
+        platform: class::Platform::Moodle,
         owner: Some(captures[1].to_owned()),
         user_id: captures[2].to_owned(),
         original: original.as_str().to_owned(),
-        ..ParsedName::empty(class::Platform::Moodle)
+        ..ParsedName::default()
     })
 }
 
