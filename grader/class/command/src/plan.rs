@@ -434,8 +434,8 @@ fn reject_overlooked_files(args: &ClassArgs, settings: &Settings) -> Result<()> 
     let usual = settings.file.as_ref().map(|file| file.path.with_file_name("exceptions.csv"));
     if let Some(file) = usual.filter(|file| args.exceptions.is_none() && file.is_file()) {
         return Err(Stop::usage(format!(
-            "the file `{}` would be ignored. Pass the file with `--exceptions`, or set `exceptions` \
-             under [class] in grader.toml. If the file is for another lab, give it another name",
+            "the file `{}` would be ignored. Pass the file with `--exceptions`, or set \
+             `exceptions` under [class] in grader.toml. If the file is for another lab, rename it",
             file.display()
         )));
     }

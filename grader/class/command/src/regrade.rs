@@ -21,8 +21,8 @@ pub(crate) const EARLIER_FOLDER: &str = "earlier";
 pub(crate) fn set_results_aside(out: &Path, summary: Option<&Class>) -> Result<()> {
     if !out.join(LEDGER_FILE).exists() && summary.is_some() {
         return Err(Stop::usage(
-            "this grades folder is from version 1.2 or earlier, and must be converted before it can \
-             be regraded. Run the command once with the earlier settings and without `--regrade`",
+            "this grades folder is from version 1.2 or earlier, and must be converted first. Run \
+             the command once with the earlier settings and without `--regrade`",
         ));
     }
     move_results(out, summary).map_err(|error| {

@@ -40,8 +40,8 @@ impl LateSettings {
         if let Some(percent) = penalty.filter(|percent| *percent > 0.0 && *percent < 1.0) {
             let intended = reports::units::rounded(percent * 100.0, 6);
             return Err(Stop::usage(format!(
-                "`penalty = {percent}` under [late] would deduct only {percent} % per day. To deduct \
-                 {intended} %, set `penalty = {intended}`"
+                "`penalty = {percent}` under [late] would deduct only {percent} % per day. To \
+                 deduct {intended} %, set `penalty = {intended}`"
             )));
         }
         Ok(Late::new(due, self.days, penalty)?)

@@ -107,8 +107,8 @@ impl Invocation<'_> {
 }
 
 impl Grading<'_> {
-    /// Withdraws the test results that must be obtained again. Then recomputes the rows that earlier
-    /// invocations wrote.
+    /// Withdraws the test results that must be obtained again. Then recomputes the rows that
+    /// earlier invocations wrote.
     pub(super) fn rescore(&mut self) -> Result<()> {
         let Invocation { examiner, catalogue, interrupt, .. } = *self.invocation;
         let Self { class, journal, selection, .. } = self;

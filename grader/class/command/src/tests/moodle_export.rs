@@ -277,7 +277,10 @@ fn older_worksheet_does_not_remove_a_late_penalty() {
         assert_contains(&course.question(), "may be outdated");
         assert!(!course.grades().contains("3="));
     }
+    // The student may have uploaded the same files twice, so the instructor must pick a time.
     course.write("list.csv", &newer);
-    assert_eq!(course.grade(EXPORT), PASSED);
+    assert_eq!(course.grade(EXPORT), CLASS_UNFINISHED);
+    let id = course.summary().questions()[0].0.id.clone();
+    assert_eq!(course.grade(&format!("{EXPORT} --answer {id}=later-time")), PASSED);
     assert_contains(&course.grades(), "3=90");
 }

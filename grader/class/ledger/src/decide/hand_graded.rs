@@ -77,8 +77,8 @@ impl<'a> Scenario<'_, 'a> {
         }
     }
 
-    /// Records a possible question if the hand-graded points were entered for an earlier upload than
-    /// `counted`. The new upload may contain a new document.
+    /// Records a possible question if the hand-graded points were entered for an earlier upload
+    /// than `counted`. The new upload may contain a new document.
     fn doubt_points_after_new_upload(&mut self, counted: &Counted) {
         let upload = self.row.ledger.hand_in(&counted.hand_in);
         let upload = upload.filter(|hand_in| hand_in.handed_in.commit.is_none());

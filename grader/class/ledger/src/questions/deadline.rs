@@ -63,8 +63,8 @@ impl Disagreement {
 /// Creates the question for the student in `row`, who had an extension in an earlier student list.
 /// [`DueSource::Platform`] stands for that extension.
 pub(crate) fn lost_extension(row: &str) -> TypedDoubt<DueSource> {
-    let text = "The student list lacks an extension that an earlier list had, so it may be outdated. \
-                Was the extension withdrawn? If not, download the list again.";
+    let text = "The student list lacks an extension that an earlier list had, so it may be \
+                outdated. Was the extension withdrawn? If not, download the list again.";
     TypedDoubt::new(Doubt::new(Topic::Late, &["lost extension", row], text))
         .with_possibility(DueSource::Platform, Role::IfDifferent)
         .with_accept(DueSource::Course, "no-extension", "yes, grade without the extension")

@@ -271,8 +271,8 @@ impl TimedUpload<'_> {
     /// Creates the question for an upload that the platform marks as late, although the exceptions
     /// file has a `time` before the deadline.
     pub(crate) fn cancels_late_mark(self, time: &ZonedDateTime) -> TypedDoubt<TimeSource> {
-        let text = "The platform marks the upload as late, but `submitted` in the `--exceptions` file \
-                    is before the deadline. Is that time correct? If not, correct the file.";
+        let text = "The platform marks the upload as late, but `submitted` in the `--exceptions` \
+                    file is before the deadline. Is that time correct? If not, correct the file.";
         let facts = ["cancelled mark", self.row, &stored_keys::submitted_time(time)];
         TypedDoubt::new(Doubt::new(Topic::Late, &facts, text))
             .with_possibility(TimeSource::Download, Role::IfDifferent)
