@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use super::{Row, Status};
 use crate::remarks::listed;
 
-/// A remark is shared if this many rows have it, which is more than a team has members. A remark is
-/// also shared if most rows with an upload have it.
-const MIN_SHARING_ROWS: usize = 7;
+/// A remark is shared if this many rows have it, or if most rows with an upload have it.
+const MIN_SHARING_ROWS: usize = 4;
 
 /// The remarks that many rows share, each with the IDs of these rows.
 pub(crate) struct SharedRemarks<'a> {

@@ -14,6 +14,7 @@ use class_ledger::grade::Grade;
 use class_ledger::hand_in::HandIn;
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
+use jiff::Timestamp;
 use protocol::cut;
 
 use crate::build::manifest::Manifest;
@@ -207,15 +208,21 @@ fn check_any_time_is_known(decision: &Decision, policy: &Policy) -> Result<()> {
     Ok(())
 }
 
+/// Returns when `file` was saved. Returns `None` for a folder, because the time of a folder does
+/// not change when the clones in the folder are updated.
+pub(crate) fn file_time(file: &Path) -> Option<Timestamp> {
+    file.metadata().ok().filter(Metadata::is_file)?.modified().ok()?.try_into().ok()
+}
+
 /// Fails if a browser has saved a newer version of `file` next to it, such as `list (1).csv`.
 pub(crate) fn check_is_newest(file: &Path) -> Result<()> {
-    let modified = |path: &Path| path.metadata().ok().filter(Metadata::is_file)?.modified().ok();
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     let stem = stem.rsplit_once('(').map_or(&*stem, |(start, _)| start).trim_end();
     let extension = file.extension().unwrap_or_default().display();
     let names = (1..=MAX_BROWSER_COPIES)
         .flat_map(|number| [" ", ""].map(|gap| format!("{stem}{gap}({number}).{extension}")));
-    let is_newer = |other: &PathBuf| modified(file).is_some() && modified(other) > modified(file);
+    let is_newer =
+        |other: &PathBuf| file_time(file).is_some() && file_time(other) > file_time(file);
     match names.map(|name| file.with_file_name(name)).find(is_newer) {
         None => Ok(()),
         Some(newer) => Err(Stop::usage(format!(

@@ -13,6 +13,8 @@ use class_ledger::doubt::Doubt;
 use class_ledger::grade::Need;
 use class_ledger::ledger::Ledger;
 use class_ledger::policy::Policy;
+use jiff::Timestamp;
+use protocol::harmless;
 
 use crate::copied_exceptions::{self, CopiedExceptions};
 use crate::exit::Result;
@@ -24,7 +26,7 @@ use crate::record::Recorder;
 use crate::repairs::Repairs;
 use crate::state::ClassState;
 use crate::{
-    answers, canvas_files, checks, downloads, export, old_classes, other_folders, policy, rulings,
+    answers, canvas_files, checks, export, files, old_classes, other_folders, policy, rulings,
     terminal,
 };
 
@@ -199,7 +201,10 @@ impl Decider<'_> {
         let LoadedClass { plan, state, recorder, roster, .. } = &mut self.class;
         let TestInfo { full_score, suites, can_run } = self.tests;
         policy::assign_accounts(roster, &self.in_download, &mut state.ledger, grades, plan);
-        downloads::add_current(plan, &roster.members, &mut state.ledger);
+        let teams: Vec<_> = roster.members.iter().map(|member| &member.accounts[..]).collect();
+        let download = files::absolute(&plan.download);
+        let file_name = harmless::line(&download.file_name().unwrap_or_default().to_string_lossy());
+        state.ledger.add_download(&file_name, Timestamp::now(), &teams);
         if plan.accept_missing {
             policy::withdraw_missing(&roster.members, &mut state.ledger);
         }
@@ -262,7 +267,6 @@ impl DecidedClass {
             self.plan.canvas_files.store(&self.plan.out_folder)?;
             self.plan.input_paths.save(&self.plan.out_folder)?;
         }
-        other_folders::warn_if_unanswered(&self.policy, &self.state.ledger);
         Ok(())
     }
 

@@ -12,7 +12,6 @@ use class_ledger::ledger::Ledger;
 use class_ledger::policy::{Exception, Policy, Student, Students};
 use reports::class::Topic;
 
-use crate::earlier_rows::{self, StudentRows};
 use crate::plan::ClassPlan;
 use crate::state::ClassState;
 use crate::term::nearby::OtherLab;
@@ -74,16 +73,12 @@ fn remove_copied(
     plan: &ClassPlan,
     state: &ClassState,
 ) -> BTreeMap<usize, String> {
-    let rows = StudentRows::from_summary(&lab.summary);
-    let matching = earlier_rows::match_students(&earlier_rows::member_keys(members), &rows);
-    let matched = matching.students.iter().enumerate();
-    let matched = matched.filter_map(|(index, row)| Some((index, &rows[(*row)?])));
     // A later lab may have copied the lines that this lab has applied first.
     let own = &state.term.stored;
     let is_later = own.gap_to(&lab.stored).is_some_and(|gap| gap.is_positive());
     let mut removed = BTreeMap::<usize, String>::new();
     let mut hand_graded = Vec::new();
-    for (index, row) in matched {
+    for (index, row) in lab.rows_of(members) {
         let student = &mut students[index];
         if let Some(hash) = fingerprint(&student.exception, plan)
             && lab.stored.exceptions.get(row.id) == Some(&hash)

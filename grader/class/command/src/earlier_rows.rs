@@ -25,6 +25,7 @@ const EXACT_TIER: usize = 0;
 const NAME_TIER: usize = 2;
 
 /// The rows of one student in a summary. A student with several packages has several rows.
+#[derive(Clone)]
 pub(crate) struct StudentRows<'a> {
     pub(crate) id: &'a str,
     pub(crate) rows: Vec<&'a Row>,

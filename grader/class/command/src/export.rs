@@ -11,7 +11,6 @@ use class_import_export::facts::Facts;
 use class_import_export::platforms::{self, Importer};
 use class_late_work::lateness::days_after;
 use class_ledger::policy::{Policy, Student};
-use jiff::Timestamp;
 use protocol::cut;
 use reports::Shard;
 use reports::class::Class;
@@ -65,10 +64,7 @@ fn students_who_may_still_submit(plan: &ClassPlan, policy: &Policy) -> BTreeSet<
     let Some(late) = policy.late.as_ref().filter(|_| !plan.accept_missing) else {
         return BTreeSet::new();
     };
-    // The time of a folder does not change when the clones in the folder are updated.
-    let archive = fs::metadata(&plan.download).ok().filter(fs::Metadata::is_file);
-    let downloaded = archive.and_then(|file| Timestamp::try_from(file.modified().ok()?).ok());
-    let downloaded = downloaded.unwrap_or(policy.now);
+    let downloaded = policy.downloaded.unwrap_or(policy.now);
     let gets_points = |days_late: u64| late.cost(days_late).off < 1.0;
     let may_submit = |student: &&Student| {
         let due = student.exception.due.as_ref().or(student.listing.due.as_ref());

@@ -15,8 +15,8 @@ use reports::Shard;
 use reports::class::Class;
 use reports::units::plural;
 
-use crate::earlier_rows::{self, StudentKeys, StudentRows};
-use crate::exit::Result;
+use crate::earlier_rows::{self, StudentRows};
+use crate::exit::{Result, Stop};
 use crate::plan::ClassPlan;
 use crate::term::nearby::OtherLab;
 use crate::term::{self, EarlierLab, GraceBalance, Term};
@@ -53,10 +53,9 @@ impl GraceHistory {
 /// records these numbers in `term`, so that a later lab can detect that they have become outdated.
 pub(crate) fn used_grace_days(members: &[Member], term: &mut Term) -> Result<Vec<GraceSpent>> {
     let mut histories = vec![GraceHistory::default(); members.len()];
-    let member_keys = earlier_rows::member_keys(members);
-    doubt_uncounted_labs(&mut histories, &member_keys, term);
+    doubt_uncounted_labs(&mut histories, members, term);
     for lab in term.labs.iter().filter(|lab| lab.has_grace_days) {
-        add_days_of_lab(&mut histories, members, &member_keys, lab)?;
+        add_days_of_lab(&mut histories, members, lab)?;
     }
     let students = members.iter().zip(&histories);
     let balances = students.map(|(member, history)| (member.id.clone(), history.balance(|_| true)));
@@ -69,9 +68,31 @@ pub(crate) fn used_grace_days(members: &[Member], term: &mut Term) -> Result<Vec
     Ok(histories.into_iter().map(to_spent).collect())
 }
 
+/// Fails if a new lab has a deadline but no grace days, although its students had grace days in
+/// another lab. The instructor has then probably forgotten the setting.
+pub(crate) fn check_setting_is_kept(
+    plan: &ClassPlan,
+    members: &[Member],
+    term: &Term,
+) -> Result<()> {
+    let has_grace_days =
+        |lab: &&OtherLab| lab.rows_of(members).iter().any(|(_, own)| own.rows[0].grace.is_some());
+    let may_be_forgotten =
+        plan.late.is_some() && plan.grace_days.is_none() && plan.summary.is_none();
+    match term.other_labs.iter().filter(|_| may_be_forgotten).find(has_grace_days) {
+        None => Ok(()),
+        Some(lab) => Err(Stop::usage(format!(
+            "the students have grace days in `{}`, but this lab does not set `grace-days` under \
+             [late]. Add the setting. To allow no grace days in this lab, also set \
+             `grace-days-per-lab = 0`",
+            lab.folder.display()
+        ))),
+    }
+}
+
 /// Marks the history of each student who has used grace days in an earlier lab that is not counted.
 /// The instructor has then probably copied `--earlier` from the previous lab's command or settings.
-fn doubt_uncounted_labs(histories: &mut [GraceHistory], member_keys: &[StudentKeys], term: &Term) {
+fn doubt_uncounted_labs(histories: &mut [GraceHistory], members: &[Member], term: &Term) {
     let (counted, uncounted): (Vec<&OtherLab>, Vec<_>) = term
         .other_labs
         .iter()
@@ -81,26 +102,20 @@ fn doubt_uncounted_labs(histories: &mut [GraceHistory], member_keys: &[StudentKe
         if !is_earlier || counted.iter().any(|other| other.stored.is_same_lab(&lab.stored)) {
             continue;
         }
-        let students = StudentRows::from_summary(&lab.summary);
-        let matching = earlier_rows::match_students(member_keys, &students);
-        for (history, index) in histories.iter_mut().zip(matching.students) {
-            if index.is_some_and(|index| students[index].used_days() > 0) {
-                history.doubt = Some(GraceDoubt {
-                    lab: lab.stored.due.map_or_default(|due| due.to_string()),
-                    display_name: lab.folder.display().to_string(),
-                    problem: GraceProblem::NotCounted,
-                });
-            }
+        for (index, _) in lab.rows_of(members).iter().filter(|(_, rows)| rows.used_days() > 0) {
+            histories[*index].doubt = Some(GraceDoubt {
+                lab: lab.stored.due.map_or_default(|due| due.to_string()),
+                display_name: lab.folder.display().to_string(),
+                problem: GraceProblem::NotCounted,
+            });
         }
     }
 }
 
-/// Adds the grace days that each of `members` has used in `lab` to `histories`. `member_keys`
-/// identifies the members.
+/// Adds the grace days that each of `members` has used in `lab` to `histories`.
 fn add_days_of_lab(
     histories: &mut [GraceHistory],
     members: &[Member],
-    member_keys: &[StudentKeys],
     lab: &EarlierLab,
 ) -> Result<()> {
     let summary = &term::read_summary(&lab.folder)?;
@@ -112,7 +127,7 @@ fn add_days_of_lab(
         problem,
     };
     let students = StudentRows::from_summary(summary);
-    let matching = earlier_rows::match_students(member_keys, &students);
+    let matching = earlier_rows::match_students(&earlier_rows::member_keys(members), &students);
     let matched: BTreeSet<usize> = matching.students.iter().flatten().copied().collect();
     let has_unmatched = students.iter().enumerate().any(|(index, student)| {
         let has_days = student.used_days() > 0 || student.extra_days().is_some();
@@ -133,7 +148,8 @@ fn add_days_of_lab(
             history.doubt = history.doubt.take().or(doubt_without_row.clone());
             continue;
         };
-        if is_outdated(student, lab, history) || student.is_unsettled() {
+        let may_change = lab.is_stale && student.has_late_work();
+        if may_change || is_outdated(student, lab, history) || student.is_unsettled() {
             history.doubt = Some(doubt(GraceProblem::UnderReview));
         }
         let (used, extra) = (student.used_days(), student.extra_days());
@@ -169,9 +185,6 @@ pub(crate) fn describe_rules(plan: &ClassPlan, term: &Term) -> Option<String> {
         text += ". No earlier lab is counted\n";
     } else {
         let _ = writeln!(text, ". These earlier labs are counted: {}", names.join(", "));
-    }
-    for lab in term.labs.iter().filter(|lab| !lab.has_grace_days) {
-        let _ = writeln!(text, "`{}` was graded without grace days", lab.display_name);
     }
     for (skipped, preferred) in &term.duplicates {
         let _ = writeln!(

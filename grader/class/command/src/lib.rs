@@ -36,7 +36,6 @@
 //! | [`answers`] | applies the instructor's answers |
 //! | [`checks`] | rejects likely mistakes of the instructor |
 //! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
-//! | [`downloads`] | lists the downloads that were graded |
 //! | [`class`] | a loaded class, and its computed grades |
 //! | [`rulings`] | applies `--use`, `--ignore` and `--withdraw` |
 //! | [`point_changes`] | names the rows whose points have changed |
@@ -71,7 +70,6 @@ mod checks;
 pub mod class;
 mod copied_exceptions;
 mod copies;
-mod downloads;
 mod earlier_rows;
 pub mod examiner;
 mod export;

@@ -12,13 +12,11 @@ use class_ledger::doubt::Doubt;
 use class_ledger::download::label;
 use class_ledger::ledger::Ledger;
 use class_ledger::overlap::{Overlap, first_use};
-use class_ledger::policy::Policy;
 use reports::class::{Class, Topic};
 use reports::{Shard, replay};
 
 use crate::plan::{ClassPlan, default_out_folder};
 use crate::state::{self, ClassState, LEDGER_FILE};
-use crate::terminal;
 
 /// Returns the doubt about the current download, if another grades folder has graded its uploads
 /// first. `suites` are the IDs of the selected suites, if known.
@@ -54,14 +52,6 @@ pub(crate) fn check(plan: &ClassPlan, state: &ClassState, suites: &[String]) -> 
     };
     let (_, doubt) = folders.iter().filter_map(compare).min_by_key(|(first_use, _)| *first_use)?;
     Some(doubt)
-}
-
-/// Warns about the download before the tests run, so that the instructor can stop the command.
-pub(crate) fn warn_if_unanswered(policy: &Policy, ledger: &Ledger) {
-    let is_open = |doubt: &&Doubt| !ledger.answers.contains_key(&doubt.id);
-    if let Some(doubt) = policy.download_doubt.as_ref().filter(is_open) {
-        terminal::warn(&doubt.text);
-    }
 }
 
 /// Returns the canonical paths of the grades folders beside `default_folder`, and of that folder

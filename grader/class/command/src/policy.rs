@@ -22,7 +22,7 @@ use crate::journal::{self, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::regrade::EARLIER_FOLDER;
 use crate::state::ClassState;
-use crate::{grace, old_classes};
+use crate::{checks, grace, old_classes};
 
 /// Records the current owners of each account in `ledger`. An account is the name under which
 /// uploads arrive. `in_download` lists the accounts in the current download from the platform. The
@@ -143,6 +143,7 @@ pub(crate) fn build(
         staff: plan.staff.clone(),
         zone: plan.calendar.zone.clone(),
         now: Timestamp::now(),
+        downloaded: checks::file_time(&plan.download),
         takes_runs: true,
         accepts_missing: plan.accept_missing,
         has_late_report: plan.canvas_files.late_uploads.is_some(),
@@ -169,6 +170,7 @@ fn build_students(
     if let Some(report) = &plan.canvas_files.late_uploads {
         report.complete(members, &mut listings);
     }
+    grace::check_setting_is_kept(plan, members, &state.term)?;
     let used_grace = plan.grace_days.map(|_| grace::used_grace_days(members, &mut state.term));
     let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
     let mut students = Vec::with_capacity(members.len());

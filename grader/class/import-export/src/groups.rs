@@ -87,8 +87,8 @@ fn replace_teams(list: &mut List, teams: Vec<String>) -> anyhow::Result<()> {
     let has_own_teams = list.is_group_assignment() || !(list.is_stored() || listed.is_empty());
     ensure!(
         !has_own_teams || listed == members(&table),
-        "the student list `{}` has different teams. Remove the list's column for teams, or pass \
-         `--groups none` to use that column",
+        "the student list `{}` has different teams. To use the list's teams, pass \
+         `--groups none`. To use the file's teams, remove the list's column",
         list.file.display()
     );
     if !list.is_group_assignment() {

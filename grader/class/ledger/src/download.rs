@@ -67,11 +67,10 @@ impl Ledger {
     }
 
     /// Adds the current download to `downloads`, unless it is already listed. `teams` contains the
-    /// accounts of each student. Returns `true` if the download is unrelated to all earlier
-    /// downloads, which suggests that it is from another assignment.
-    pub fn add_download(&mut self, file_name: &str, now: Timestamp, teams: &[&[String]]) -> bool {
+    /// accounts of each student.
+    pub fn add_download(&mut self, file_name: &str, now: Timestamp, teams: &[&[String]]) {
         if self.download_index(&self.current_download).is_some() {
-            return false;
+            return;
         }
         let mut earlier_series: Vec<&str> = Vec::new();
         for (_, download) in self.used_downloads().rev() {
@@ -80,11 +79,9 @@ impl Ledger {
             }
         }
         let continued = earlier_series.iter().find(|series| self.continues(series, teams));
-        let is_contradiction = continued.is_none() && !earlier_series.is_empty();
         let id = self.current_download.clone();
         let series = continued.map_or_else(|| id.clone(), |series| (*series).to_owned());
         self.downloads.push(Download { id, series, first_use: Some((file_name.to_owned(), now)) });
-        is_contradiction
     }
 
     /// Returns the position of the download `id` in `downloads`.

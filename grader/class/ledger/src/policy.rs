@@ -42,6 +42,8 @@ pub struct Policy {
     pub staff: Vec<String>,
     pub zone: TimeZone,
     pub now: Timestamp,
+    /// The time at which the download was saved. `None` if the download is a folder.
+    pub downloaded: Option<Timestamp>,
     /// Whether more work can be tested. False if another version of the grader graded the class.
     pub takes_runs: bool,
     /// Whether the instructor confirmed that students without work have submitted nothing.
@@ -235,7 +237,7 @@ impl Policy {
         self.grace_days.map_or(0, |days| days.saturating_add(extra).saturating_sub(spent))
     }
 
-    /// Returns how many of the [remaining days](Self::grace_left_in_term) can be used in this lab.
+    /// Returns how many of the student's remaining grace days can be used in this lab.
     pub fn grace_left_in_lab(&self, student: &Student, spent: u64) -> u64 {
         self.grace_left_in_term(student, spent).min(self.grace_days_per_lab.unwrap_or(u64::MAX))
     }

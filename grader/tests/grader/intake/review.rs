@@ -211,7 +211,7 @@ fn conflicts_between_the_moodle_worksheet_and_the_uploads_need_review() {
       … --answer '2d7dcf1d=ignore-remark'
 
   3 (Dee): The course platform reports that the student submitted work, but the download contains no upload from the
-  student. Should the student get 0 points? If not, download the uploads again.
+  student. Should the tests give 0 points? If not, download the uploads again.
     yes, give 0 points because the student submitted nothing:
       … --answer 'e48f85fd=give-zero'
 

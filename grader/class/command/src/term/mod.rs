@@ -10,6 +10,7 @@ pub(crate) mod nearby;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use class_import_export::platforms::{self, Importer};
 use reports::class::Class;
 
 use crate::exit::{Result, Stop};
@@ -43,6 +44,8 @@ pub(crate) struct EarlierLab {
     pub(crate) display_name: String,
     /// Whether the lab was graded with the setting `grace-days`.
     pub(crate) has_grace_days: bool,
+    /// Whether the lab's exceptions have changed since it was graded, or its last export failed.
+    pub(crate) is_stale: bool,
     /// The `number` of each lab that comes before this lab. This includes the labs in
     /// `named_numbers`, their earlier labs, and so on.
     pub(crate) earlier_numbers: BTreeSet<usize>,
@@ -101,6 +104,11 @@ impl Term {
         let exceptions = gradings.swap_remove(0).1.exceptions;
         let stored = StoredTerm { lab_id, due, earlier_labs, grace_before_lab: None, exceptions };
         let mut term = search.into_term(stored)?;
+        for lab in &mut term.labs {
+            let mut old_exports = platforms::importers().into_iter().map(Importer::old_file);
+            lab.is_stale = plan.input_paths.has_new_exceptions(&lab.folder)
+                || old_exports.any(|file| lab.folder.join(file).exists());
+        }
         term.other_labs = nearby::other_labs(&out, &term.stored, &term.labs);
         Ok(term)
     }

@@ -6,12 +6,14 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use class_import_export::member::Member;
 use confine::walk;
 use jiff::SignedDuration;
 use reports::class::Class;
 
 use super::links::canonical;
 use super::{EarlierLab, StoredTerm};
+use crate::earlier_rows::{StudentRows, match_students, member_keys};
 use crate::state::LEDGER_FILE;
 
 /// Two grades folders whose deadlines are closer than this belong to the same lab.
@@ -27,6 +29,15 @@ pub(crate) struct OtherLab {
     pub(crate) folder: PathBuf,
     pub(crate) stored: StoredTerm,
     pub(crate) summary: Class,
+}
+
+impl OtherLab {
+    /// Returns the rows that `members` have in this lab, each with the index of the member.
+    pub(crate) fn rows_of(&self, members: &[Member]) -> Vec<(usize, StudentRows<'_>)> {
+        let rows = StudentRows::from_summary(&self.summary);
+        let matches = match_students(&member_keys(members), &rows).students.into_iter().enumerate();
+        matches.filter_map(|(member, row)| Some((member, rows[row?].clone()))).collect()
+    }
 }
 
 /// Returns the labs in `counted`, and the other labs whose grades folders are near the grades

@@ -133,7 +133,10 @@ fn passing_the_previous_lab_includes_grace_days_from_all_earlier_labs() {
     course.write("t/2/grader.toml", &settings("2").replace("grace-days = 3\n", ""));
     assert_contains(&course.grade("t/2", ""), "need both `due` and `grace-days`");
     fs::remove_file(course.path("t/2/grades/summary.json")).expect("removed");
+    assert_contains(&course.grade("t/2", ""), "this lab does not set `grace-days`");
+    course.rename("t/1", "first");
     assert_eq!(course.grade("t/2", ""), "1.8: 0 used, 0 left");
+    course.rename("first", "t/1");
     assert_contains(&course.overview("t/3", ""), "are counted: `1/grades`\n");
 
     course.grade("t/3", "--earlier none");
@@ -293,4 +296,13 @@ fn earlier_option_copied_from_the_previous_lab_holds_the_late_student() {
     assert_eq!(course.grade("t/1", ""), "2: 1 used, 2 left", "later labs do not count");
     course.hand_in("t/3", 0, "");
     assert_eq!(course.grade("t/3", "--earlier none"), "2: 0 used, 3 left");
+}
+
+#[test]
+fn edited_exceptions_of_an_earlier_lab_hold_the_late_student_until_that_lab_is_graded() {
+    let course = Course::with_two_labs();
+    course.write("t/2/ex.csv", "id,submitted,due\nann,2026-02-02 11:00,+1 day\n");
+    assert_eq!(course.grade("t/3", "--earlier @/t/2/grades"), "1.8: 1 used, 0 left, asks");
+    assert_eq!(course.grade("t/2", ""), "2: 0 used, 2 left");
+    assert_eq!(course.grade("t/3", ""), "2: 2 used, 0 left");
 }

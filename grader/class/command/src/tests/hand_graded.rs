@@ -57,7 +57,10 @@ fn partner_without_hand_graded_points_gets_the_points_of_the_team() {
     course.write_gradebook(100, &["a", "a", "b", "b", ""]);
     course.download("subs", &[("a_101_1001", 2), ("b_103_1003", 1)]);
     course.write("ex.csv", "id,hand-graded\n102,18\n103,10\n104,5\n105,7\n");
-    assert_eq!(course.grade(GRADE).exported(), "101=98 102=98 103=50 104=45 105=7");
+    let grading = course.grade(GRADE);
+    assert_eq!(grading.exported(), "101=98 102=98 103=50 104=45", "Elif has no upload");
+    let answered = course.grade(&format!("{GRADE} {}", grading.answer("give-zero")));
+    assert_eq!(answered.exported(), "101=98 102=98 103=50 104=45 105=7");
     let group_page = |id| course.read(&format!("subs-grades/reports/{id}/group.txt"));
     assert_contains(
         &group_page(101),

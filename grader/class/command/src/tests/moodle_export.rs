@@ -142,6 +142,21 @@ fn feedback_for_a_group_assignment_has_only_the_ids_of_the_groups() {
 }
 
 #[test]
+fn absent_student_of_a_group_assignment_gets_no_file_while_all_groups_are_held() {
+    let course = MoodleCourse::new("");
+    course.set(80, "maximum = 100");
+    fs::remove_dir_all(course.path("lab")).expect("removed");
+    course.write_package("lab/Red_41_assignsubmission_file", 2, 1);
+    let lines = NAMES.iter().zip(["Red", "Red", "Red", "Blue"]).zip(1..);
+    let lines = lines.map(|((name, group), id)| format!("Participant {id},{name},{group},,100"));
+    let lines = lines.collect::<Vec<_>>().join("\n");
+    course.write("list.csv", &format!("Identifier,Full name,Group,Grade,Maximum grade\n{lines}"));
+    assert_eq!(course.grade(EXPORT), CLASS_UNFINISHED);
+    assert!(!course.path("lab-grades/moodle-feedback.zip").exists());
+    assert!(course.read("lab-grades/moodle.csv").contains("Participant 4"));
+}
+
+#[test]
 fn new_zero_is_written_as_a_number_that_moodle_imports_and_rounds_to_zero() {
     let course = MoodleCourse::new("");
     course.write_worksheet(["", "0.00", "", ""], [""; 4]);

@@ -217,9 +217,9 @@ impl<'a> FeedbackRouter<'a> {
         recipients: &[Recipient<'_>],
     ) -> bool {
         let Sheet { list, grade_column, .. } = export.sheet;
-        if self.rows_by_upload.is_empty() {
-            // Moodle puts its own column before the grade (`gradingtable.php` at commit e1db652a).
-            return column_index(list, "Group").is_some_and(|column| column < *grade_column);
+        // Moodle puts its own column before the grade (`gradingtable.php` at commit e1db652a).
+        if column_index(list, "Group").is_some_and(|column| column < *grade_column) {
+            return true;
         }
         // In an assignment for individuals, each upload has the ID of one of its authors.
         let lines: BTreeMap<_, _> = export.platform_ids.iter().zip(&list.lines).collect();

@@ -168,7 +168,9 @@ pub(crate) fn find_files<F: Finder>(
         let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
         found.retain(|file| !copies.contains(&file.hash));
     }
-    found.iter_mut().for_each(|file| tested.relate(file));
+    for file in &mut found {
+        tested.relate(file);
+    }
     found.sort_by_key(|file| (!matches!(file.kind, FileKind::Source(_)), file.name.clone()));
     Ok(found)
 }

@@ -114,7 +114,7 @@ impl Enrolment {
         found: LineMatch,
     ) -> Member {
         let mut member = self.new_member(id, author.upload, None);
-        let label = author.label();
+        let label = author.label().replace("_assignsubmission_file", "");
         member.handed_in.notes.push(if matches!(found, LineMatch::Assigned(_)) {
             format!("submitted under the name {label}")
         } else {

@@ -92,7 +92,8 @@ impl<'a> Scenario<'_, 'a> {
         if digest.is_empty() && !row.facts.has_unowned_upload {
             let status = listing.status.as_ref();
             let is_submitted = status.is_some_and(|status| status.is_submitted);
-            if is_submitted || stated_time.is_some() {
+            let has_points = self.hand_graded.is_some_and(|part| part.points > 0.0);
+            if is_submitted || stated_time.is_some() || has_points {
                 self.doubt_completeness(
                     upload.missing_upload_question(is_submitted),
                     When::ON_TIME,

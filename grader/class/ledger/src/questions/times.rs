@@ -13,8 +13,7 @@ use crate::stored_keys::{self, TimeFacts};
 const OUTDATED_FILE: Cause = Cause {
     text: "For {} students, the download and the file with the submission times do not describe \
            the same uploads. One of the two files is outdated, or the groups are wrong. Should the \
-           provisional grades apply? If not, download the uploads again, together with the report \
-           on late assignments or the student list.",
+           provisional grades apply? If not, download both files again.",
     name: "provisional-grades",
     meaning: "yes, use the grades that the summary shows",
 };
@@ -115,6 +114,15 @@ impl TimedUpload<'_> {
         TypedDoubt::new(self.doubt(Topic::Late, &facts, &text))
             .with_possibility(DueSource::Course, Role::IfDifferent)
             .with_accept(DueSource::Platform, "earlier-deadline", "yes, use the earlier deadline")
+    }
+
+    /// Creates the question for an upload whose `time` in the list is after the download was saved.
+    pub(crate) fn after_download_question(self, time: &ZonedDateTime) -> TypedDoubt<Arrival> {
+        let text = "The student list has an upload that is newer than your download. Should the \
+                    work in the download be graded anyway? If not, download the uploads again.";
+        let facts = ["after download", self.row, &stored_keys::submitted_time(time), self.digest];
+        arrival(Doubt::new(Topic::Late, &facts, text), "this-download", "yes, grade that work")
+            .caused_by(&OUTDATED_FILE)
     }
 
     /// Creates the question for an upload whose `time` is earlier than in the previous list.
@@ -365,11 +373,11 @@ impl TimedUpload<'_> {
         let evidence = if is_submitted {
             "The course platform reports that the student submitted work"
         } else {
-            "The student list or the `--exceptions` file contains a submission time for the student"
+            "Your files have a submission time or hand-graded points for the student"
         };
         let text = format!(
-            "{evidence}, but the download contains no upload from the student. Should the student \
-             get 0 points? If not, download the uploads again."
+            "{evidence}, but the download contains no upload from the student. Should the tests \
+             give 0 points? If not, download the uploads again."
         );
         TypedDoubt::about_missing_work(
             self.doubt(Topic::Upload, &TimeFacts::MissingUpload { is_submitted }, &text),

@@ -79,6 +79,7 @@ impl Class {
             staff: Vec::new(),
             zone: TimeZone::UTC,
             now: time(500),
+            downloaded: None,
             takes_runs: true,
             accepts_missing: false,
             doubts: Vec::new(),

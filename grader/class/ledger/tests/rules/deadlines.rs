@@ -325,3 +325,12 @@ fn extension_that_was_granted_in_both_places_raises_no_second_question() {
     class.answer("platform-deadline");
     assert_eq!(describe_all(&mut class), "ann2940 1; bob1500 0.9");
 }
+
+#[test]
+fn upload_that_the_list_dates_after_the_download_is_held() {
+    let mut class = Class::new();
+    moodle_upload(&mut class, "ann", -5 * HOUR, 0);
+    moodle_upload(&mut class, "bob", -HOUR, 0);
+    class.policy.downloaded = Some(after(-2 * HOUR).timestamp());
+    assert_eq!(describe_all(&mut class), "ann-300 1; bob-60 1, asks accept");
+}

@@ -474,6 +474,7 @@ fn policy(settings: Settings, hour: i64, students: Students) -> Policy {
         staff: Vec::from_iter(settings.names_staff.then(|| STAFF.to_owned())),
         zone: TimeZone::UTC,
         now: time(hour.max(500)),
+        downloaded: None,
         takes_runs: true,
         accepts_missing: false,
         doubts: Vec::new(),

@@ -86,8 +86,8 @@ fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'stat
         Some((_, number)) => number,
         None if recipients.has_groups => {
             return Err(
-                "in a group assignment, Moodle accepts feedback files only for submissions that \
-                 the latest Moodle download lists for the student",
+                "in a group assignment, Moodle accepts feedback only for a group with an upload, \
+                 and not for `Default group`. Send these students their `student.txt` yourself",
             );
         }
         None => recipients.student_ids[0],

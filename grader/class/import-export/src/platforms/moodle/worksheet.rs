@@ -62,7 +62,8 @@ pub(crate) fn build_sheet(class: &Class) -> Result<Sheet> {
     // grade that a person enters has a later time, so Moodle still protects that grade.
     if let Some(submitted_column) = column_index(&list, "Last modified (submission)") {
         for line in list.lines.iter_mut().filter(|line| is_blank(&line.cells[modified_column])) {
-            line.cells[modified_column] = line.cells[submitted_column].clone();
+            let submitted = line.cells[submitted_column].clone();
+            line.cells[modified_column] = submitted;
         }
     }
     Ok(Sheet { list, id_column, grade_column, max_points: maximum, locked })

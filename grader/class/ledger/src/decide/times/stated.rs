@@ -103,7 +103,19 @@ impl<'a> Scenario<'_, 'a> {
             upload.when = When::At(self.first_or_later_time(upload, first, time, stated));
             return;
         }
-        if !upload.is_excepted && stated.status.is_some() && self.is_backdated(upload, time) {
+        let is_from_platform = !upload.is_excepted && stated.status.is_some();
+        let policy = self.row.policy;
+        if is_from_platform
+            && policy
+                .downloaded
+                .is_some_and(|saved| (saved..policy.now).contains(&time.timestamp()))
+        {
+            let doubt = self.timed_upload(upload, stated).after_download_question(time);
+            let arrival = self.choose(doubt);
+            upload.when = self.time_of_arrival(arrival, When::At(time.timestamp()));
+            return;
+        }
+        if is_from_platform && self.is_backdated(upload, time) {
             self.tie_time_to_upload(upload, time, stated);
             let doubt = self.timed_upload(upload, stated).earlier_time_question(time);
             let arrival = self.choose(doubt);
