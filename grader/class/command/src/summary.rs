@@ -12,7 +12,7 @@ use reports::{Report, html};
 
 use crate::exit::Result;
 use crate::folders::ReportFolders;
-use crate::journal::RecordedGrades;
+use crate::journal::{JournalEntry, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::publish::{Publisher, is_entry_for_grade};
 use crate::questions;
@@ -54,15 +54,9 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
                     [&counted.work.digest, ""].contains(&&*entry.digest)
                 }) =>
             {
-                Row {
-                    is_outdated: true,
-                    ..with_reason(
-                        &entry.row,
-                        "this grade is outdated, and the submission must be graded again",
-                    )
-                }
+                outdated(entry, "this grade is outdated, and the submission must be graded again")
             }
-            _ => Row { is_outdated: true, ..with_reason(&entry.row, HANDED_IN_AGAIN) },
+            _ => outdated(entry, HANDED_IN_AGAIN),
         };
         rows.push(with_explanation(row, grade, publisher, grades)?);
     }
@@ -77,11 +71,13 @@ pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Resul
         entry.has_work() && !entry.is_unverified_zero() && without_row.cover(&entry.row.id)
     });
     let earlier_entries = earlier_entries.filter(|_| class.plan.list.is_none());
-    let earlier_rows: Vec<Row> = earlier_entries
-        .map(|entry| Row { is_outdated: true, ..with_reason(&entry.row, HANDED_IN_AGAIN) })
-        .collect();
-    rows.extend(earlier_rows);
+    rows.extend(earlier_entries.map(|entry| outdated(entry, HANDED_IN_AGAIN)));
     Ok(Class { waiting, ..with_rows(&class.plan, &class.roster, rows) })
+}
+
+/// Returns the row of `entry`, marked as outdated because of `reason`.
+fn outdated(entry: &JournalEntry, reason: &str) -> Row {
+    Row { is_outdated: true, ..with_reason(&entry.row, reason) }
 }
 
 /// Adds two things from `grade` to `row`: the unanswered questions for the instructor, and the list

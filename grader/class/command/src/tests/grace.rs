@@ -135,8 +135,10 @@ fn passing_the_previous_lab_includes_grace_days_from_all_earlier_labs() {
     fs::remove_file(course.path("t/2/grades/summary.json")).expect("removed");
     assert_contains(&course.grade("t/2", ""), "this lab does not set `grace-days`");
     course.rename("t/1", "first");
+    course.rename("t/3", "third");
     assert_eq!(course.grade("t/2", ""), "1.8: 0 used, 0 left");
     course.rename("first", "t/1");
+    course.rename("third", "t/3");
     assert_contains(&course.overview("t/3", ""), "are counted: `1/grades`\n");
 
     course.grade("t/3", "--earlier none");
