@@ -9,7 +9,7 @@ use super::{Class, Question, Row, SharedRemarks, Status};
 use crate::table::{Align, Cell, Table};
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
-use crate::units::plural;
+use crate::units::{plural, rounded};
 
 /// Maximum number of lines for the text that explains a submission's status. The submission's
 /// report contains the full text.
@@ -238,5 +238,5 @@ pub(crate) fn score_spread(rows: &[Row]) -> Option<[f64; 3]> {
     let mut points: Vec<f64> = rows.iter().map(|row| row.score.points).collect();
     points.sort_by(f64::total_cmp);
     let [low, high] = [points.len().checked_sub(1)? / 2, points.len() / 2];
-    Some([*points.first()?, f64::midpoint(points[low], points[high]), *points.last()?])
+    Some([*points.first()?, rounded(points[low].midpoint(points[high]), 2), *points.last()?])
 }

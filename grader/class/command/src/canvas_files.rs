@@ -162,21 +162,23 @@ pub(crate) fn keep_teams(plan: &mut ClassPlan, state: &mut ClassState) {
     }
 }
 
-/// Asks whether the teams were forgotten, if this lab has no teams but another lab had teams.
+/// Asks whether the teams were forgotten, for students who only had a team in another lab.
 pub(crate) fn check_for_forgotten_teams(
     plan: &ClassPlan,
     state: &ClassState,
     members: &mut [Member],
 ) {
-    let Some(list) = &plan.list else { return };
-    if !list.table.groups(names::plain).is_empty() || groups::were_denied(&state.answers) {
+    let Some(list) = plan.list.as_ref().filter(|_| !groups::were_denied(&state.answers)) else {
         return;
-    }
+    };
+    let in_a_team: Vec<usize> = list.table.groups(names::plain).into_values().flatten().collect();
     let mut folders = other_folders::neighbours(&absolute(&plan.out_folder).unwrap_or_default());
     folders.extend(state.term.other_labs.iter().map(|lab| lab.folder.clone()));
     for folder in folders {
         let other_list = Class::read(&folder).ok().and_then(|class| class.list);
-        if let Some(teams) = other_list.and_then(|other| groups::teams_in(&other, &list.table)) {
+        let teams = other_list.and_then(|other| groups::teams_in(&other, &list.table));
+        if let Some(mut teams) = teams {
+            in_a_team.iter().for_each(|row| teams[*row].clear());
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
             let is_confirmed = plan.canvas_files.are_groups_off;
             groups::ask_about_forgotten_teams(members, &teams, &name, is_confirmed, &state.answers);

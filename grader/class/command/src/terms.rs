@@ -121,7 +121,7 @@ fn write_settings(settings: Settings, platform: Platform) {
     let Settings { penalty, grace_days, counts, names_branch, names_staff } = settings;
     let mut text = format!(
         "starter = 'starter'\n[late]\ndue = '2026-03-01 23:59'\ntime-zone = 'UTC'\n\
-         days = {LAST_DAY}\npenalty = {penalty}\ngrace-days = {grace_days}\n[class]\n"
+         days = {LAST_DAY}\npenalty = {penalty}\ngrace-days = {grace_days}\n[class]\nearlier = []\n"
     );
     let lines = [
         (counts == Some(Counts::Latest), "counts = 'latest'".to_owned()),

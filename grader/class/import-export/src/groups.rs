@@ -158,9 +158,9 @@ pub fn were_denied(answers: &Answers) -> bool {
     answers.choice_for_former_id(&id_of(&["lost groups"])) == Some("no-groups")
 }
 
-/// Asks whether the teams were forgotten, for a class without teams. `teams` are the teams that the
-/// listed `members` had in the grades folder `other_lab`. The question is asked if a student has
-/// no upload, although a partner from that lab has one. It holds all students without an upload.
+/// Asks whether teams were forgotten. `teams` are the teams that the listed `members` had in the
+/// grades folder `other_lab`, or empty for those with a team now. The question comes up if a
+/// student has no upload, but an earlier partner has one. It holds all students without an upload.
 /// `is_confirmed` answers the question.
 pub fn ask_about_forgotten_teams(
     members: &mut [Member],
@@ -170,8 +170,8 @@ pub fn ask_about_forgotten_teams(
     answers: &Answers,
 ) {
     let text = format!(
-        "These students have no upload, and some of them had partners in `{other_lab}`. This lab \
-         has no teams. Did each student work alone? If not, pass the teams with `--groups`."
+        "These students have no upload, and some of them had partners in `{other_lab}`. Did each \
+         student work alone? If not, pass all teams with `--groups`."
     );
     let meaning = "yes, these students submitted nothing";
     let question = confirmation(Topic::Class, &["no teams"], &text, "work-alone", meaning);

@@ -81,9 +81,12 @@ fn scaled_bonus_above_the_maximum_holds_back_the_export() {
 }
 
 #[test]
-fn export_without_a_guessed_scale_raises_no_question() {
+fn export_asks_only_if_the_maximum_differs_from_the_platform() {
     let stated = course(100, "maximum = 80\n", "id,bonus\n101,-8\n");
-    assert_eq!(stated.grade(GRADE).exported(), "101=90 102=100");
+    let grading = stated.grade(GRADE);
+    assert_eq!(grading.exported(), "");
+    let answered = stated.grade(&format!("{GRADE} {}", grading.answer("scale-grades")));
+    assert_eq!(answered.exported(), "101=90 102=100");
     assert_eq!(course(80, "", "id,bonus\n101,8\n").grade(GRADE).exported(), "101=88 102=80");
 }
 

@@ -138,6 +138,19 @@ fn next_lab_without_the_teams_file_holds_the_former_partners() {
 }
 
 #[test]
+fn pair_that_is_missing_from_the_next_teams_file_holds_the_former_partner() {
+    let course = course_with_pairs();
+    course.points(WITH_TEAMS);
+    course.write_worksheet(21, &STUDENTS, &[]);
+    for (owner, passes) in [("Ann Lee_21", 2), ("Cy Wu_23", 1), ("Eve Kim_25", 2)] {
+        course.upload("lab2", owner, passes);
+    }
+    course.write("next.csv", "login,team\nann,A\nbob,A\n");
+    assert_eq!(course.points("@/lab2 --groups @/next.csv"), "80 80 40 ? 80");
+    assert_eq!(course.points(&course.with_answer("@/lab2", "work-alone")), "80 80 40 0 80");
+}
+
+#[test]
 fn class_without_teams_in_which_half_is_absent_holds_the_absent_students() {
     let course = MoodleCourse::new();
     let names: Vec<String> = ('a'..='j').map(|letter| format!("{letter}x Lee")).collect();

@@ -165,9 +165,8 @@ impl Importer {
             WantedGrades::new(self, class, &sheet, circumstances);
         let scaled =
             ((sheet.max_points - class_max).abs() > 0.005).then_some((class_max, sheet.max_points));
-        let guessed_scale = scaled.filter(|_| class.maximum.is_none());
-        let scale_question = guessed_scale
-            .and_then(|_| scaling::check(class, class_max, &sheet, circumstances, answers));
+        let scale_question =
+            scaled.and_then(|_| scaling::check(class, class_max, &sheet, circumstances, answers));
         let checked =
             CheckedChanges::check(self, &sheet, &changes, scale_question.as_ref(), facts, answers);
         for (reason, ids) in checked.omitted {

@@ -1,7 +1,7 @@
-//! Checks an export that scales the points of the tests to a different maximum on the platform.
+//! Checks an export that scales the points of the lab to a different maximum on the platform.
 //!
-//! The maxima may differ because a part of the lab is graded by hand, or because some suites were
-//! not selected. Scaling is then wrong.
+//! The maxima may differ because a part of the lab is graded by hand, because some suites were not
+//! selected, or because the setting `maximum` is outdated. Scaling is then wrong.
 
 use reports::class::{Class, Question, Row, Topic};
 
@@ -20,17 +20,16 @@ pub(super) fn check(
     answers: &Answers,
 ) -> Option<Question> {
     let has_bonus = |row: &Row| row.earned.is_some_and(|earned| row.score.points > earned);
-    let rows = class.submissions.iter();
-    let stated = rows.filter(|row| circumstances.has_suite_points || has_bonus(row));
+    let is_stated = circumstances.has_suite_points || class.maximum.is_some();
+    let stated = class.submissions.iter().filter(|row| is_stated || has_bonus(row));
     let highest = stated.max_by(|a, b| a.score.points.total_cmp(&b.score.points))?;
     let points = highest.unrounded.unwrap_or(highest.score).points;
     let column = sheet.grade_heading();
     let to = sheet.max_points;
     let text = format!(
-        "The tests give up to {from} points, but `{column}` has a maximum of {to}. If all points \
-         are scaled, the {} points of {} become {}. Is that right? If the lab has points \
-         that the tests do not give, set `maximum` under [points] in grader.toml to the points of \
-         the whole lab.",
+        "The lab has {from} points, but `{column}` has a maximum of {to}. If all points are \
+         scaled, the {} points of {} become {}. Is that right? If not, set `maximum` under \
+         [points] in grader.toml to the points of the whole lab, including any hand-graded part.",
         highest.score.points,
         highest.id,
         format_points(points * to / from)
