@@ -293,7 +293,9 @@ fn class_command_rejects_a_folder_that_lacks_most_listed_submissions() {
         format!("error: the download `wrong` contains only 1 of the 5 {rest}")
     );
     write_submission(&dir.path("other/zed"), "raft", &lib_source("good"));
+    fs::rename(dir.path("list.csv"), dir.path("moved.csv")).expect("a list");
     let gone = error("class other --out out");
+    fs::rename(dir.path("moved.csv"), dir.path("list.csv")).expect("a list");
     assert!(
         gone.starts_with(
             "error: the download `other` contains none of the submissions that were already graded \
@@ -538,6 +540,8 @@ dee||graded|2.5|4|4||4|2|0|0|0|0|8|0||…|reports/dee|the instructor set the gra
     dir.write("exceptions.csv", "id,submitted\nann,yesterday\n");
     refused("--exceptions exceptions.csv", "line 2, `submitted`: expected a date and time");
     // Omitting `--exceptions` by mistake is an error, so that no student's points change silently.
+    refused("", "exceptions.csv` would be ignored");
+    fs::remove_file(dir.path("exceptions.csv")).expect("a file");
     refused("", "so their points would change: ann, bob, cy, dee. Pass the exceptions file with");
     dir.write("exceptions.csv", "id,submitted\nann,\nbob,\ncy,\ndee,\n");
     // The submission time can also come from the `--list` file.

@@ -225,7 +225,7 @@ fn conflicts_between_the_moodle_worksheet_and_the_uploads_need_review() {
     );
     dir.write("sheet.csv", &sheet.replace("Participant ", "Participant 7"));
     assert!(
-        run_for_output(&dir, command, 2).contains("Download this assignment's student list again")
+        run_for_output(&dir, command, 2).contains("student list are both from this assignment")
     );
 }
 

@@ -137,7 +137,7 @@ impl Importer {
             };
             Err(Error::input(format!(
                 "--export {flag}: {reason}. Check that the download and the student list are both \
-                 from this assignment, and do not save the list from a spreadsheet program"
+                 from this assignment, and that no spreadsheet program has changed the IDs"
             )))
         };
         sheet.list.lines.iter().map(checked_id).collect()
