@@ -176,7 +176,7 @@ fn line_without_a_grade_gets_the_time_of_its_submission() {
 fn corrected_grade_needs_a_new_worksheet_until_the_worksheet_shows_the_import() {
     let course = MoodleCourse::new("");
     course.grade(EXPORT);
-    assert!(course.corrected_students().is_empty());
+    assert_eq!(course.corrected_students(), [""; 0]);
     course.write("ex.csv", "id,points\n1,70\n");
     for _ in 0..2 {
         course.grade(EXPORT);
@@ -184,7 +184,7 @@ fn corrected_grade_needs_a_new_worksheet_until_the_worksheet_shows_the_import() 
     }
     course.write_worksheet(["100.00", "0.00", "100.00", "0.00"], [""; 4]);
     assert_eq!(course.grade(EXPORT), PASSED);
-    assert!(course.corrected_students().is_empty());
+    assert_eq!(course.corrected_students(), [""; 0]);
     assert_eq!(course.grades(), "1=70 2=0 3=100 4=0");
 }
 
