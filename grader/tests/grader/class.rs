@@ -315,7 +315,9 @@ fn class_command_rejects_a_folder_that_lacks_most_listed_submissions() {
     assert_eq!(after.matches(",graded,4,4,").count(), 3, "{after}");
     assert!(after.contains("bob,Bob,graded,0,4,"), "{after}");
     assert_eq!(after.matches(", so the earlier grade is shown").count(), 2, "{after}");
+    fs::rename(dir.path("list.csv"), dir.path("moved.csv")).expect("a list");
     grader(&dir, "class wrong --out out").assert().success();
+    fs::rename(dir.path("moved.csv"), dir.path("list.csv")).expect("a list");
     assert_eq!(
         read()
             .matches(

@@ -157,7 +157,8 @@ fn export_rounds_a_grade_only_after_scaling() {
     write_files(&dir, &[package_files("class/1/", "bad"), file("list.csv", gradebook)]);
     dir.write("ex.csv", "id,points\n1,1.3349\n");
     dir.write("grader.toml", "points.maximum = 4\n");
-    run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
+    let command = "class class --list list.csv --exceptions ex.csv --export canvas";
+    paste_answer(&dir, &run_for_output(&dir, command, 124), "scale-grades", 0);
     assert_eq!(read_canvas_export(&dir).1, [("1".to_owned(), 66.75)].into());
 }
 

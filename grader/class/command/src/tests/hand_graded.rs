@@ -23,7 +23,8 @@ fn late_penalty_applies_to_hand_graded_points_but_not_to_a_bonus() {
          -9.8 for the late penalty, +2 for the instructor's adjustment\n",
     );
     course.write_gradebook(50, &[]);
-    assert_eq!(course.grade(GRADE).exported(), "101=49 102=45.1");
+    let answer = course.grade(GRADE).answer("scale-grades");
+    assert_eq!(course.grade(&format!("{GRADE} {answer}")).exported(), "101=49 102=45.1");
 }
 
 #[test]

@@ -222,7 +222,8 @@ fn stated_points_that_differ_from_the_maximum_on_the_platform_raise_a_question()
     assert_contains(&course.question(), "become 100");
     assert_eq!(course.grades(), "");
     course.set(80, "maximum = 80");
-    assert_eq!(course.grade(EXPORT), PASSED);
+    assert_eq!(course.grade(EXPORT), CLASS_UNFINISHED);
+    assert_eq!(course.grade("--answer all=accept"), PASSED);
 }
 
 #[test]

@@ -105,9 +105,10 @@ fn download_in_which_everybody_has_new_work_raises_one_question() {
 
 /// Returns a course in which lab 1 has applied `exceptions`, and lab 2 is about to use the same
 /// file. Ben is one day late in lab 2. All three students pass all tests.
-fn course_with_exceptions_of_first_lab(points: &str, exceptions: &str) -> CanvasCourse {
+fn course_with_exceptions_of_first_lab(maximum: u32, exceptions: &str) -> CanvasCourse {
+    let points = format!("maximum = {maximum}");
     let course =
-        CanvasCourse::new(3, 100, &format!("{points}\n{}", LATE.replace("09-18", "09-04")));
+        CanvasCourse::new(3, maximum, &format!("{points}\n{}", LATE.replace("09-18", "09-04")));
     course.write("ex.csv", exceptions);
     let uploads = [("abaraada_101_1001", 2), ("bergben_102_1002", 2), ("chenchloe_103_1003", 2)];
     course.download("lab1", &uploads);
@@ -126,33 +127,33 @@ const SECOND_LAB: &str = "@/lab2 --exceptions @/ex.csv --late-report @/late.csv"
 fn exceptions_of_another_lab_apply_only_after_an_answer() {
     let exceptions = "id,due,points\n101,,40\n102,+2 days,\n103,+2 days,\n";
     for (answer, expected) in
-        [("ignore-lines", "101=100 102=90 103=100"), ("apply-lines", "101=50 102=100 103=100")]
+        [("ignore-lines", "101=80 102=72 103=80"), ("apply-lines", "101=40 102=80 103=80")]
     {
-        let course = course_with_exceptions_of_first_lab("maximum = 80", exceptions);
+        let course = course_with_exceptions_of_first_lab(80, exceptions);
         let grading = course.grade(SECOND_LAB);
-        assert_eq!(grading.exported(), "103=100", "Chloe's extension changes nothing");
+        assert_eq!(grading.exported(), "103=80", "Chloe's extension changes nothing");
         for args in [format!("{SECOND_LAB} {}", grading.answer(answer)), SECOND_LAB.to_owned()] {
             assert_eq!(course.grade(&args).exported(), expected);
         }
         course.set(&format!("maximum = 80\n{}", LATE.replace("09-18", "09-04")));
         let first_lab = course.grade("@/lab1 --exceptions @/ex.csv");
-        assert_eq!(first_lab.exported(), "101=50 102=100 103=100");
+        assert_eq!(first_lab.exported(), "101=40 102=80 103=80");
     }
 }
 
 #[test]
 fn copied_exception_can_be_deleted_while_a_new_exception_applies() {
-    let course = course_with_exceptions_of_first_lab("maximum = 80", "id,points\n101,40\n");
+    let course = course_with_exceptions_of_first_lab(80, "id,points\n101,40\n");
     course.write("ex.csv", "id,points\n101,40\n103,60\n");
-    assert_eq!(course.grade(SECOND_LAB).exported(), "102=90 103=75");
+    assert_eq!(course.grade(SECOND_LAB).exported(), "102=72 103=60");
     course.write("ex.csv", "id,points\n103,60\n");
-    assert_eq!(course.grade(SECOND_LAB).exported(), "101=100 102=90 103=75");
+    assert_eq!(course.grade(SECOND_LAB).exported(), "101=80 102=72 103=60");
 }
 
 #[test]
 fn hand_graded_points_count_as_copied_only_if_all_are_the_same() {
     let exceptions = "id,hand-graded\n101,18\n102,20\n103,11\n";
-    let course = course_with_exceptions_of_first_lab("maximum = 100", exceptions);
+    let course = course_with_exceptions_of_first_lab(100, exceptions);
     let grading = course.grade(SECOND_LAB);
     assert_contains(&grading.question().text, "already used for another lab");
     assert_eq!(grading.exported(), "");

@@ -74,7 +74,8 @@ fn command_without_the_list_reads_the_current_version_of_the_list() {
     course.write("grader.toml", &course.read("grader.toml").replace("list = 'gradebook.csv'", ""));
     course.grade("@/subs --list @/gradebook.csv");
     course.write_gradebook(40, &[]);
-    assert_eq!(course.grade("@/subs").exported(), "101=40 102=40 103=0");
+    let answer = course.grade("@/subs").answer("scale-grades");
+    assert_eq!(course.grade(&format!("@/subs {answer}")).exported(), "101=40 102=40 103=0");
 }
 
 #[test]

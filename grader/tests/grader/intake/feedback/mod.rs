@@ -113,7 +113,7 @@ this group report does not include late penalties or exceptions for individual s
     dir.write("ex.csv", "id,bonus,reason\n501,-1,Regraded\n502,-1,Bob's\n505,-1,Eve's\n");
     dir.write(
         "grader.toml",
-        "starter = 'starter'\nhidden = ['/two']\n[points]\nsuites = { s = 8 }\nmaximum = 8\n",
+        "starter = 'starter'\nhidden = ['/two']\n[points]\nsuites = { s = 20 }\n",
     );
     dir.write("class-grades/reports/504/report.json", "damaged");
     let command = "class class --list list.csv --exceptions ex.csv";
@@ -141,6 +141,7 @@ fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
     write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
     dir.write("grader.toml", &format!("hidden = ['/two']\npoints.maximum = 4\n{LATE_SETTINGS}"));
+    let is_first = std::cell::Cell::new(true);
     let mut comments: BTreeMap<u64, String> = (11..=14).map(|id| (id, String::new())).collect();
     let grade = |comments: &mut BTreeMap<u64, String>, exceptions: &str| {
         let mut sheet = "Identifier,Full name,Grade,Maximum grade,Feedback comments\n".to_owned();
@@ -149,11 +150,16 @@ fn moodle_export_adds_feedback_without_overwriting_manual_comments() {
         }
         dir.write("sheet.csv", &sheet);
         dir.write("ex.csv", &format!("id,submitted,bonus,reason\ncy,2026-12-01\n{exceptions}"));
-        let output = output_after_export(
-            &dir,
-            "class class --list sheet.csv --exceptions ex.csv --export moodle",
-            0,
-        );
+        let command = "class class --list sheet.csv --exceptions ex.csv --export moodle";
+        if is_first.replace(false) {
+            super::review::paste_answer(
+                &dir,
+                &run_for_output(&dir, command, 124),
+                "scale-grades",
+                0,
+            );
+        }
+        let output = output_after_export(&dir, command, 0);
         for file in ["moodle-comments.csv", "moodle.csv"] {
             if dir.path("class-grades").join(file).exists() {
                 importers::import_comments(&read_export_rows(&dir, file), comments);
