@@ -69,7 +69,7 @@ dee@example.edu|dee Lee|0.0?|the folder `submission_4` is missing from the Grade
     dir.write("ex.csv", "Email,Extension\ncy@example.edu,\"Dec 2, 2026\"\n");
     let again = run_for_output(&dir, "class class.zip --exceptions ex.csv", 124);
     assert!(
-        again.contains(", 5 already graded") && summary_rows(&dir).contains("|cy Lee|3.0|"),
+        again.contains(", 5 already graded") && summary_rows(&dir).contains("|cy Lee|3.0?|"),
         "{again}"
     );
 }
