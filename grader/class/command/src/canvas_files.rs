@@ -178,7 +178,9 @@ pub(crate) fn check_for_forgotten_teams(
         let other_list = Class::read(&folder).ok().and_then(|class| class.list);
         let teams = other_list.and_then(|other| groups::teams_in(&other, &list.table));
         if let Some(mut teams) = teams {
-            in_a_team.iter().for_each(|row| teams[*row].clear());
+            for row in &in_a_team {
+                teams[*row].clear();
+            }
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
             let is_confirmed = plan.canvas_files.are_groups_off;
             groups::ask_about_forgotten_teams(members, &teams, &name, is_confirmed, &state.answers);
