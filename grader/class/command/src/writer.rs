@@ -277,7 +277,8 @@ impl ReportWriter<'_> {
             GROUP_PAGE => self.heading_for_group(entry, marks),
             _ => self.heading(entry),
         };
-        let (id, version) = (&entry.row.id, version_line(entry, page));
+        let id = &entry.row.id;
+        let version = version_line(entry, page);
         self.folders.write(id, &format!("{page}.txt"), &body.to_text(&heading, version))?;
         if self.writes_html(id) {
             self.folders.write(id, &format!("{page}.html"), &body.to_html(&heading, version))?;

@@ -112,7 +112,8 @@ impl Exceptions {
                  in the column `bonus`",
                 row.line
             );
-            let (points, bonus) = (number(points)?, number(bonus)?);
+            let points = number(points)?;
+            let bonus = number(bonus)?;
             let extras = Extras {
                 grace_days: parse_days(located_cell(table, row, extra_grace_days))?,
                 hand_graded: number(hand_graded)?,

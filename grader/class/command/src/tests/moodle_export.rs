@@ -53,7 +53,8 @@ impl MoodleCourse {
             .to_owned();
         for (index, name) in NAMES.iter().enumerate() {
             let time = if index % 2 == 0 { SUBMITTED } else { "-" };
-            let (grade, team) = (grades[index], teams[index]);
+            let grade = grades[index];
+            let team = teams[index];
             let _ =
                 writeln!(text, "Participant {},{name},{grade},100,Yes,{time},-,{team}", index + 1);
         }

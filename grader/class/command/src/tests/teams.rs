@@ -164,7 +164,8 @@ fn class_without_teams_in_which_half_is_absent_holds_the_absent_students() {
 #[test]
 fn upload_of_the_default_group_counts_only_for_the_chosen_student() {
     let course = MoodleCourse::new();
-    let (pair, default) = ("Submitted for grading,A", "Submitted for grading,Default group");
+    let pair = "Submitted for grading,A";
+    let default = "Submitted for grading,Default group";
     course.write_worksheet(11, &STUDENTS, &["Status,Group", pair, pair, default, default, default]);
     course.upload("lab1", "A_41", 2);
     course.upload("lab1", "Default group", 1);

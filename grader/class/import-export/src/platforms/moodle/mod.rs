@@ -31,13 +31,13 @@ pub(super) static PLATFORM: Platform = Platform {
         comment_column: Some(worksheet::COMMENTS_COLUMN),
         // `feedback/offline/locallib.php` skips a grade above the maximum.
         accepts_bonus: false,
-        // The same file treats the number 0 as "no change". Moodle stores five decimals
-        // (`db/install.xml`), so this number becomes exactly 0.
+        // Moodle's import treats the number 0 as "no change" (`feedback/offline/locallib.php`).
+        // Moodle stores five decimals (`db/install.xml`), so this number becomes exactly 0.
         zero: "0.000001",
-        // The same file skips a line whose `Last modified (grade)` is outdated.
+        // Moodle's import skips a line whose `Last modified (grade)` is outdated.
         skips_changed_grades: true,
-        // The worksheet shows the grade before this penalty, and has no sign of the setting
-        // (`gradingtable.php`).
+        // The worksheet shows the grade before Moodle's own late penalty, and has no sign of this
+        // setting (`gradingtable.php`).
         late_penalty_setting: "Grade penalties",
         // `feedback/file/importziplib.php` reads the number in a file name as a participant's
         // number. In a group assignment, it reads the number as the ID of a group.

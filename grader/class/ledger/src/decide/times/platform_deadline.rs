@@ -26,20 +26,20 @@ pub(in crate::decide) fn find_disagreement(policy: &Policy) -> Option<Disagreeme
     let mut listed = without_extension.map(|(listing, _)| listing.due.as_ref());
     // If the platform lists a due date for every student, the later dates are individual overrides.
     if let Some(Some(due)) = listed.clone().min() {
-        let (earliest, latest) = (due.timestamp(), due.timestamp());
-        let found = Disagreement { platform, earliest, latest, provisional: DueSource::Platform };
+        let earliest = due.timestamp();
+        let found =
+            Disagreement { platform, earliest, latest: earliest, provisional: DueSource::Platform };
         return listed.all(|due| due.is_some_and(|due| differ(due, course))).then_some(found);
     }
     let bounds = with_status.filter_map(|(listing, _)| deadline_bounds(listing, course));
     let lower = bounds.clone().map(|(lower, _)| lower).max()?;
     let upper = bounds.map(|(_, upper)| upper).min()?;
     let is_different = lower > course.timestamp() + MINUTE || upper < course.timestamp() - MINUTE;
-    // The bounds cross if the students' lines contradict each other.
-    let (earliest, latest) = (lower.min(upper), lower.max(upper));
     is_different.then_some(Disagreement {
         platform,
-        earliest,
-        latest,
+        // The bounds cross if the students' lines contradict each other.
+        earliest: lower.min(upper),
+        latest: lower.max(upper),
         provisional: DueSource::Course,
     })
 }
