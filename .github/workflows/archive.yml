@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: {go-version: "1.25", cache: false}
+        with: {go-version: "1.27", cache: false}
       - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: "17"}
       - name: install the oldest Rust that the toolkit works with

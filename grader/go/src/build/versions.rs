@@ -12,8 +12,8 @@ pub(super) struct Release {
 
 /// One release of each supported Go version, oldest first. `.ci/go-versions` reads this list.
 ///
-/// The first release is installed by default. The same seed gives a different run with a different
-/// Go version, so changing the first release changes the runs of every autograder.
+/// The last release is installed by default. The same seed gives a different run with a different
+/// Go version, so changing the last release changes the runs of every autograder.
 pub(super) const RELEASES: [Release; 3] = [
     Release {
         version: "1.25.5",
@@ -30,10 +30,10 @@ pub(super) const RELEASES: [Release; 3] = [
         ],
     },
     Release {
-        version: "1.27.3",
+        version: "1.27.5",
         hashes: [
-            "ae9a8cfefeacb582f53ff489a3b83d729256a284ac0f7f37b179216ac4bcb69d",
-            "4b2509fd16aa094115a65d1987b179dc39c15a030fdcd67d61933f37637277af",
+            "b721b669d9119916f5fb2700c7c858cbc80b158d241978b6915f59a967f17b44",
+            "16f305a41f1a933851ef19535b1a7b3b033366d27751971dda11caabfc3ffcc6",
         ],
     },
 ];

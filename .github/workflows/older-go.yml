@@ -1,5 +1,5 @@
-# Our tests of Go on each later version that is supported; see .ci/next-go.
-name: next-go
+# Our tests of Go on each earlier version that is supported; see .ci/older-go.
+name: older-go
 on:
   schedule:
     - cron: "47 2 * * 0"
@@ -7,9 +7,9 @@ on:
 permissions:
   contents: read
 jobs:
-  next-go:
+  older-go:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-      - run: .ci/next-go
+      - run: .ci/older-go
