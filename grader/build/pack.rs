@@ -21,12 +21,13 @@ const CRATE_PATHS: [&str; 7] =
     ["README.md", "assets", "build.rs", "build", "src", "schema", "templates"];
 
 /// Files and folders of the workspace that are packed in addition to its manifest, if they exist.
-const WORKSPACE_PATHS: [&str; 13] = [
+const WORKSPACE_PATHS: [&str; 14] = [
     "Cargo.lock",
     "LICENSE-APACHE",
     "LICENSE-MIT",
     "clippy.toml",
     "rustfmt.toml",
+    "grader/go/inspector",
     "grader/go/judge",
     "grader/go/runtime",
     "grader/go/shell",

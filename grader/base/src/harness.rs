@@ -74,6 +74,8 @@ pub struct Harness {
     pub course: Option<String>,
     /// Notes about the inputs of the build, which are included in reports.
     pub notes: Vec<Note>,
+    /// The environment variables that a Go submission reads by name.
+    pub read_variables: Vec<String>,
     /// Notes that list the submission's or the course's tests that are not in the catalogue.
     pub ungraded_test_notes: Vec<String>,
     /// Build errors of individual labs, for a Go submission that covers a whole course and builds
@@ -103,6 +105,7 @@ impl Harness {
             catalogue,
             course: None,
             notes: Vec::new(),
+            read_variables: Vec::new(),
             ungraded_test_notes: Vec::new(),
             unbuilt: Vec::new(),
             toolkit_time: Duration::ZERO,

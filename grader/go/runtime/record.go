@@ -62,6 +62,49 @@ func (o owner) is(address uintptr) bool {
 	return o&^ownerIsRaft == owner(address)
 }
 
+// embedded is a ring buffer that maps the addresses of embedded structs to their Rafts.
+var embedded struct {
+	entries [8192]struct{ part, whole uintptr }
+	count   int
+}
+
+// GraderJoinParts is deferred in the constructor of a Raft that has methods of embedded structs.
+// Calls of these methods are then recorded as calls of the Raft.
+//
+//go:noinline
+func GraderJoinParts(result any) {
+	if t, at := indirect(parts(hidden([]any{result})[0])); t != nil && faketime != 0 {
+		systemstack(func() { joinParts(t, at, uintptr(at), 0) })
+	}
+}
+
+// joinParts maps the struct of type t at an address, and the structs that it embeds, to a Raft.
+func joinParts(t *abi.Type, at unsafe.Pointer, whole uintptr, depth int) {
+	if t == nil || t.Kind() != abi.Struct || depth > deepest {
+		return
+	}
+	entry := &embedded.entries[embedded.count%len(embedded.entries)]
+	entry.part, entry.whole = uintptr(at), whole
+	embedded.count++
+	for _, field := range t.StructType().Fields {
+		if field.Embedded() {
+			partType, part := indirect(field.Typ, add(at, field.Offset))
+			joinParts(partType, part, whole, depth+1)
+		}
+	}
+}
+
+// wholeRaft returns the address of the Raft that embeds an object, or else the object's address.
+// The newest entry counts, because addresses are reused.
+func wholeRaft(object uintptr) uintptr {
+	for index := embedded.count - 1; index >= max(embedded.count-len(embedded.entries), 0); index-- {
+		if entry := embedded.entries[index%len(embedded.entries)]; entry.part == object {
+			return entry.whole
+		}
+	}
+	return object
+}
+
 // A GraderHook is a call of a hooked function that is under way.
 type GraderHook struct {
 	// kind is 0 if the call is of no interest.
@@ -82,6 +125,9 @@ func GraderEnter(kind, class byte, name string, receiver any, values ...any) (ho
 	}
 	gp, object, all := getg(), addressOf(receiver), hidden(values)
 	systemstack(func() {
+		if class == aRaft {
+			object = wholeRaft(object)
+		}
 		if hook = enter(gp, kind, class, object); hook.kind == ofConstructor {
 			claimChannels(all, hook.own)
 		}

@@ -14,7 +14,8 @@
 //! | `course_races` | sets up runs that do not preempt the course's code |
 //! | `interface` | implements the backend traits that `grader` calls |
 //!
-//! The Go code of this backend is in the folders `judge/`, `runtime/` and `shell/`, next to `src/`.
+//! The Go code of this backend is in the folders `inspector/`, `judge/`, `runtime/` and `shell/`,
+//! next to `src/`.
 
 #![allow(
     clippy::disallowed_methods,

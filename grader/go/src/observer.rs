@@ -35,9 +35,10 @@ pub(crate) struct RecordingObserver {
 }
 
 /// Whether the sources of a lab contain a Raft. If they do, users expect Raft's checkers to run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize)]
 pub(crate) enum RaftDetection {
     /// The lab does not seem to contain a Raft.
+    #[default]
     Absent,
     /// The lab seems to contain a Raft, but no type has the RPC handlers of a Raft, so no recording
     /// hooks are added for it.

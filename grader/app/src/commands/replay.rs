@@ -80,7 +80,7 @@ pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     screen.print(&format_heading(&title, planned.clock, recorded.as_ref()))?;
     let request =
         Request { trace: views.trace_path(), ..create_request(&planned, &args, &run_environment)? };
-    let switches = env_switches::forwarded_variables(&source);
+    let switches = env_switches::forwarded_variables(&harness.read_variables);
     program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
         Some(observer) if !observer.wants(&request) => views.without_trace()?,

@@ -13,49 +13,24 @@ use protocol::{Failure, FailureKind, cut, harmless};
 use sha2::{Digest, Sha256};
 
 use super::imports::STAGED_VENDOR_FOLDER;
+use super::inspection::Request;
 use super::lab::{Lab, SourceFile};
 use super::{GoBuilder, multi_lab, stage};
 use crate::cache::{self, short_name};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
-use crate::plan::constraints::{is_built, is_built_with_cgo};
-use crate::plan::syntax::{GoFile, string_literals};
-use crate::plan::{is_source, is_test};
+use crate::plan::is_source;
 
 /// Template for `go list -f`. It prints the import path and the folder of each package that uses
 /// cgo, except in the standard library.
 const GO_LIST_FORMAT: &str = "{{if .Error}}error{{else if and .CgoFiles (not .Standard)}}\
                       {{.ImportPath}}\t{{.Dir}}{{end}}";
 
-/// Lowercase words that typically appear in the error messages of a stub for a cgo package.
-const STUB_WORDS: [&str; 5] = ["cgo", "stub", "support", "implemented", "available"];
-
 /// The packages that use cgo. Maps each import path to whether the package also works without cgo.
 #[derive(Debug, Default)]
 pub(super) struct CgoPackages(BTreeMap<String, bool>);
 
 impl CgoPackages {
-    /// Adds `package` if it uses cgo. `sources` contains the path and the text of each file of the
-    /// package.
-    ///
-    /// Whether the package works without cgo is a guess, based on the files that Go compiles only
-    /// when cgo is off. The package needs cgo if there are no such files, or if their strings
-    /// contain one of the [`STUB_WORDS`].
-    fn add_if_uses_cgo(&mut self, package: &str, sources: &[(&Path, &str)]) {
-        let sources = || sources.iter().filter(|(file, _)| !is_test(file));
-        if !sources().any(|(file, text)| imports_c(text) && is_built_with_cgo(file, text)) {
-            return;
-        }
-        let fallback_sources =
-            sources().filter(|(file, text)| is_built(file, text) && !is_built_with_cgo(file, text));
-        let strings: Vec<String> = fallback_sources
-            .map(|(_, text)| string_literals(text).join(" ").to_lowercase())
-            .collect();
-        let is_stub = |strings: &String| STUB_WORDS.iter().any(|word| strings.contains(word));
-        let has_fallback = !strings.is_empty() && !strings.iter().any(is_stub);
-        self.0.insert(cut(&harmless::line(package)), has_fallback);
-    }
-
     fn without_fallback(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter(|(_, has_fallback)| !**has_fallback).map(|(package, _)| &**package)
     }
@@ -94,10 +69,6 @@ impl CgoPackages {
     }
 }
 
-fn imports_c(text: &str) -> bool {
-    text.contains("\"C\"") && GoFile::read(text).imports.iter().any(|import| import.text == "C")
-}
-
 impl GoBuilder<'_> {
     /// Finds the packages of `lab` that use cgo. The lab's modules must already be downloaded.
     pub(super) fn find_cgo_packages(&self, lab: &Lab, judge: &Path) -> Result<CgoPackages> {
@@ -106,13 +77,9 @@ impl GoBuilder<'_> {
         let has_modules = !lab.external_imports.is_empty() && !self.detects_races;
         let mut cgo =
             if has_modules { self.cgo_in_modules(lab, judge)? } else { CgoPackages::default() };
-        let mut packages = BTreeMap::<&Path, Vec<(&Path, &str)>>::new();
-        for (path, SourceFile { text, .. }) in &lab.files {
-            packages.entry(path.parent().unwrap_or(path)).or_default().push((path, text));
-        }
-        let vendor = Path::new(&lab.module_path).join(STAGED_VENDOR_FOLDER);
-        for (package, sources) in packages {
-            cgo.add_if_uses_cgo(&package.trim_prefix(&vendor).to_string_lossy(), &sources);
+        let vendor = format!("{}/{STAGED_VENDOR_FOLDER}/", lab.module_path);
+        for (package, has_fallback) in &lab.inspection.cgo_packages {
+            cgo.0.insert(cut(&harmless::line(package.trim_prefix(&vendor))), *has_fallback);
         }
         Ok(cgo)
     }
@@ -147,12 +114,14 @@ impl GoBuilder<'_> {
         list_command.arg(GO_LIST_FORMAT).args(&lab.external_imports);
         list_command.envs([("CGO_ENABLED", "1"), ("GOPROXY", "off"), ("GONOPROXY", "none")]);
         let lines = self.output_lines(&mut list_command)?;
-        let mut cgo = CgoPackages::default();
-        for (package, folder) in lines.iter().filter_map(|line| line.split_once('\t')) {
-            let sources = read_sources(folder.as_ref());
-            let sources: Vec<_> = sources.iter().map(|(file, text)| (&**file, &**text)).collect();
-            cgo.add_if_uses_cgo(package, &sources);
-        }
+        let packages = lines.iter().filter_map(|line| line.split_once('\t'));
+        let files: Vec<_> =
+            packages.flat_map(|(package, folder)| read_sources(package, folder)).collect();
+        let request = Request {
+            files: files.iter().map(|(path, file)| (path, file)).collect(),
+            ..Request::default()
+        };
+        let cgo = CgoPackages(self.inspect(&request, &lab.root)?.cgo_packages);
         // Cache the result only if each output line was a package. Any other line is an error, and
         // means that the list may be incomplete.
         if lines.len() == cgo.0.len() {
@@ -163,9 +132,13 @@ impl GoBuilder<'_> {
     }
 }
 
-/// Returns the name and the text of each Go file in `folder`.
-fn read_sources(folder: &Path) -> Vec<(PathBuf, String)> {
-    let files = walk::entries(folder).filter(|entry| is_source(&entry.relative));
-    let text = |file: &Path| files::text(file, SETTINGS_CAP, Links::Followed).ok();
-    files.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
+/// Reads the Go files of `package` from `folder`. Each returned path consists of the package's
+/// import path and the file name.
+fn read_sources(package: &str, folder: &str) -> Vec<(PathBuf, SourceFile)> {
+    let entries = walk::entries(folder).filter(|entry| is_source(&entry.relative));
+    let sources = entries.filter_map(|entry| {
+        let text = files::text(&entry.path, SETTINGS_CAP, Links::Followed).ok()?;
+        Some((Path::new(package).join(entry.relative), SourceFile { text, is_from_course: true }))
+    });
+    sources.collect()
 }

@@ -79,10 +79,21 @@ impl<'a> GoCommand<'a> {
 
     /// Runs `go` with `arguments` in the sandbox, and waits for it to exit.
     pub(super) fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> Result<GoOutcome> {
+        self.run_program(&self.builder.toolchain.program(), arguments)
+    }
+
+    /// Like [`run`](Self::run), but starts `program` instead of `go`.
+    pub(super) fn run_program(
+        &self,
+        program: &Path,
+        arguments: impl IntoIterator<Item = OsString>,
+    ) -> Result<GoOutcome> {
         let run_error = |reason: String| machine::fault("cannot run `go`", reason);
-        let GoBuilder { toolchain, base, interrupt, .. } = self.builder;
+        let GoBuilder { base, interrupt, .. } = self.builder;
         let job = base.sandbox.own_job().map_err(|error| run_error(error.to_string()))?;
-        let mut command = job.command(&toolchain.program(), &self.sandbox_rules()?);
+        let mut rules = self.sandbox_rules()?;
+        rules.execute.push(program.to_owned());
+        let mut command = job.command(program, &rules);
         let mut errors = Vec::new();
         let command = command.args(arguments);
         let end =

@@ -18,14 +18,14 @@ use super::command::{GoCommand, GoOutcome};
 use super::dependencies::COPIES_FOLDER;
 use super::fetch::FetchOutcome;
 use super::lab::{Lab, base_name};
-use super::{GoBuilder, judge, stage};
+use super::{GoBuilder, judge, stage, test_list};
 use crate::cache::PROGRAM;
 use crate::cache::{self, short_name};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 
 /// Timeout for compiling a submission. It assumes that Go's standard library is already compiled.
-const TIMEOUT: Duration = Duration::from_mins(3);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(3);
 /// Timeout for compiling a plugin, an executable that loads plugins, or an executable with the race
 /// detector. Such a build uses cgo, which also recompiles the standard library.
 const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
@@ -155,7 +155,7 @@ impl GoBuilder<'_> {
             let mut slot = Sha256::new_with_prefix(self.judge_cache_key());
             let home = lab.root.join(&lab.base_folder.folder);
             slot.update(format!("{} {package} {loads_plugins}", home.display()));
-            slot.update([u8::from(lab.scenario_interface.is_some())]);
+            slot.update([u8::from(lab.inspection.raft_interface.is_some())]);
             let mut content_hash = Sha256::new();
             lab.hash_build_inputs(package, &mut content_hash);
             let slot = self.target_folder.join(format!("programs/go-{}", short_name(slot)));
@@ -195,7 +195,10 @@ fn build_targets(
         ExecutableKind::Program | ExecutableKind::PluginHost => {
             run_go(&["build"], go.stage.join(OUTPUT_FOLDER), targets)
         }
-        ExecutableKind::Test => build_one(&["test", "-c", "-vet=off"], &targets[0]),
+        ExecutableKind::Test => {
+            let subcommand = ["test", "-c", "-vet=off", test_list::KEEP_WORK_FLAG];
+            test_list::check(lab, build_one(&subcommand, &targets[0])?)
+        }
         ExecutableKind::Plugin => {
             // `go` links one plugin per command. Build the first plugin alone, so that the shared
             // imports are compiled once, and then build the others in parallel.

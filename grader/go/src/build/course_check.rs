@@ -26,7 +26,7 @@ impl GoBuilder<'_> {
         }
         course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
         if course.labs.is_empty() {
-            self.catalogue(&read_course_lab(course)?)
+            self.catalogue(&self.inspect_tests(read_course_lab(course)?)?)
         } else {
             self.combined_suites(course)
         }
@@ -46,6 +46,7 @@ impl GoBuilder<'_> {
         let stage = self.create_stage()?;
         let judge = self.ensure_judge(activity)?;
         activity.at("compiling the course's tests");
+        let lab = self.inspect_lab(lab, false)?;
         let mut outcome = self.compile(&lab, stage.path(), &judge)?;
         outcome.errors = errors::normalize(&outcome.errors, true);
         let course_error = errors::find_course_error(&outcome.errors, &lab, course);

@@ -5,15 +5,16 @@
 //! computing took no simulated time. Go's `-overlay` flag cannot replace files in the module cache,
 //! so `replace` directives in `go.mod` point to the copies instead.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::lab::Lab;
+use super::GoBuilder;
+use super::inspection::Request;
+use super::lab::{Lab, SourceFile};
 use super::module::GO_MOD;
-use super::spins::IdleAnalysis;
-use super::{GoBuilder, loops};
 use crate::exit::Result;
 
 /// Name of the subfolder of a build folder that contains the copies of third-party modules.
@@ -44,13 +45,27 @@ impl GoBuilder<'_> {
         ]);
         list_command.args(&lab.external_imports).env("GOPROXY", "off").env("GONOPROXY", "none");
         let packages = self.output_lines(&mut list_command)?;
-        replace_with_copies(&packages, sources).map_err(|error| self.build_folder_error(&error))
+        let io_error = |error| self.build_folder_error(&error);
+        let files = replace_with_copies(&packages, sources).map_err(io_error)?;
+        let request =
+            Request { files: files.iter().collect(), is_seeded: true, ..Request::default() };
+        let inspection = self.inspect(&request, &lab.root)?;
+        for (path, file) in &files {
+            let text = inspection.instrumented(path, &file.text);
+            fs::write(sources.join(path), text).map_err(io_error)?;
+        }
+        Ok(())
     }
 }
 
-/// Copies and instruments `packages`, and adds `replace` directives for the copies to the `go.mod`
-/// in `sources`. Each element of `packages` is a line in [`GO_LIST_FORMAT`].
-fn replace_with_copies(packages: &[String], sources: &Path) -> io::Result<()> {
+/// Copies `packages`, and adds `replace` directives for the copies to the `go.mod` in `sources`.
+/// Each element of `packages` is a line in [`GO_LIST_FORMAT`]. Returns the copied Go files, by
+/// their paths relative to `sources`.
+fn replace_with_copies(
+    packages: &[String],
+    sources: &Path,
+) -> io::Result<BTreeMap<PathBuf, SourceFile>> {
+    let mut go_files = BTreeMap::new();
     let go_mod_path = sources.join(GO_MOD);
     let original = fs::read_to_string(&go_mod_path)?;
     let mut text = original.clone();
@@ -79,14 +94,16 @@ fn replace_with_copies(packages: &[String], sources: &Path) -> io::Result<()> {
             let _ = writeln!(text, "{directive} {relative:?}");
         }
         for file in files.iter().map(Path::new) {
-            let mut bytes = fs::read(Path::new(folder).join(file))?;
-            if let (true, Ok(source)) = (crate::plan::is_source(file), str::from_utf8(&bytes)) {
-                bytes = loops::instrument(file, source, &IdleAnalysis::default()).into();
+            let bytes = fs::read(Path::new(folder).join(file))?;
+            let path = Path::new(&relative).join(path_in_module).join(file);
+            write_with_parents(sources.join(&path), &bytes)?;
+            if let (true, Ok(text)) = (crate::plan::is_source(file), String::from_utf8(bytes)) {
+                go_files.insert(path, SourceFile { text, is_from_course: true });
             }
-            write_with_parents(copy.join(path_in_module).join(file), &bytes)?;
         }
     }
-    fs::write(go_mod_path, text)
+    fs::write(go_mod_path, text)?;
+    Ok(go_files)
 }
 
 fn write_with_parents(file: PathBuf, bytes: &[u8]) -> io::Result<()> {

@@ -5,8 +5,8 @@ use std::path::Path;
 use protocol::Catalogue;
 use regex_lite::Regex;
 
+use super::inspection::TestFunction;
 use super::lab::{Lab, base_name};
-use crate::plan::syntax::GoFile;
 
 /// Regular expression for the parts of a compiler error that are safe to show. They only identify a
 /// name that the student's code lacks or declares incorrectly.
@@ -55,11 +55,11 @@ pub(super) fn redact(
 /// Returns whether `line` of `file` is inside one of the hidden test `functions`. Also returns true
 /// if all tests in the file are hidden.
 fn is_in_hidden_test(functions: &[&str], lab: &Lab, file: &Path, line: usize) -> bool {
-    let Some(file) = lab.files.get(&Path::new(&lab.package).join(base_name(file))) else {
-        return false;
-    };
-    let file = GoFile::read(&file.text);
-    let enclosing = file.functions.iter().rfind(|function| function.line <= line);
-    enclosing.is_some_and(|function| functions.contains(&&*function.text))
-        || (!file.tests.is_empty() && file.tests.iter().all(|test| functions.contains(&&**test)))
+    let file = Path::new(&lab.package).join(base_name(file));
+    let tests = lab.inspection.tests.iter().filter(|test| test.file == file);
+    let (hidden, public): (Vec<&TestFunction>, Vec<_>) =
+        tests.partition(|test| functions.contains(&&*test.name));
+    hidden
+        .iter()
+        .any(|test| public.is_empty() || (test.first_line..=test.last_line).contains(&line))
 }

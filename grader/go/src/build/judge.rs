@@ -1,5 +1,5 @@
-//! Builds the judge for labs in Go. The judge contains no code of any submission, so it is built
-//! once and shared by all submissions.
+//! Builds the judge and the inspector for labs in Go. They contain no code of any submission, so
+//! they are built once and shared by all submissions.
 
 use std::ffi::OsString;
 use std::fs::{File, TryLockError};
@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
 use super::command::GoCommand;
+use super::inspection::INSPECTOR;
 use super::stage::{HARNESS_PACKAGE, SOURCES_FOLDER};
 use super::versions::Release;
 use super::{GoBuilder, errors};
@@ -61,6 +62,22 @@ const JUDGE_SOURCES: &[(&str, &str)] = &[
     ("trace.go", go_source!("judge/trace.go")),
 ];
 
+/// The Go sources of the inspector, as pairs of file name and text.
+const INSPECTOR_SOURCES: &[(&str, &str)] = &[
+    ("file.go", go_source!("inspector/file.go")),
+    ("hooks.go", go_source!("inspector/hooks.go")),
+    ("idle.go", go_source!("inspector/idle.go")),
+    ("lab.go", go_source!("inspector/lab.go")),
+    ("library.go", go_source!("inspector/library.go")),
+    ("loops.go", go_source!("inspector/loops.go")),
+    ("main.go", go_source!("inspector/main.go")),
+    ("player.go", go_source!("inspector/player.go")),
+    ("refusals.go", go_source!("inspector/refusals.go")),
+    ("roles.go", go_source!("inspector/roles.go")),
+    ("signatures.go", go_source!("inspector/signatures.go")),
+    ("tests.go", go_source!("inspector/tests.go")),
+];
+
 /// Source of the judge's `main` package. The judge's second argument is a JSON description of the
 /// lab.
 const MAIN_SOURCE: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc \
@@ -77,7 +94,7 @@ pub(super) const C_COMPILER_ADVICE: &str =
 
 impl GoBuilder<'_> {
     /// Builds the judge unless it is cached, and returns its folder. The folder contains the
-    /// judge's executable, and the Go sources that submissions are built with.
+    /// judge and the inspector, and the Go sources that submissions are built with.
     pub(super) fn ensure_judge(&self, activity: &mut Activity) -> Result<PathBuf> {
         let programs_folder = self.programs_folder()?;
         let folder = programs_folder.join(format!("judge-{}", self.judge_cache_key()));
@@ -172,6 +189,8 @@ impl GoBuilder<'_> {
             )?;
         }
         build(output().into(), "./judge").map_err(add_remedy)?;
+        let inspector = vec!["-o".into(), folder.join(INSPECTOR).into(), "-ldflags=-w".into()];
+        build(inspector, "./inspector").map_err(add_remedy)?;
         Ok(stage)
     }
 
@@ -179,7 +198,7 @@ impl GoBuilder<'_> {
     /// the patched runtime and the settings that affect the build.
     pub(super) fn judge_cache_key(&self) -> String {
         let mut hash = Sha256::new_with_prefix(&self.toolchain.version);
-        for (name, text) in JUDGE_SOURCES {
+        for (name, text) in JUDGE_SOURCES.iter().chain(INSPECTOR_SOURCES) {
             hash.update(name);
             hash.update(text);
         }
@@ -196,11 +215,14 @@ impl GoBuilder<'_> {
 /// Writes the sources of the judge to the build folder `stage`.
 pub(super) fn write_sources(stage: &Path) -> std::io::Result<()> {
     let sources = stage.join(SOURCES_FOLDER).join(HARNESS_PACKAGE);
-    for folder in ["judge", "player", "std"] {
+    for folder in ["inspector", "judge", "player", "std"] {
         std::fs::create_dir_all(sources.join(folder))?;
     }
     for (name, text) in JUDGE_SOURCES {
         std::fs::write(sources.join(name), text)?;
+    }
+    for (name, text) in INSPECTOR_SOURCES {
+        std::fs::write(sources.join("inspector").join(name), text)?;
     }
     // Declare an old Go version, because a lab cannot require a module with a newer version than
     // its own. Each source file specifies the version that it needs in a build constraint.

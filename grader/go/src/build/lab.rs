@@ -4,22 +4,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 use super::base_folder::BaseFolder;
 use super::data::DataFiles;
 use super::imports::{PROGRAM_FOLDER_PREFIX, STAGED_VENDOR_FOLDER};
+use super::inspection::Inspection;
 use super::module::GoMod;
-use super::raft_interface::RaftInterface;
+use super::reader::file_list_note;
 use super::script::ScriptTest;
 use super::toolchain::Toolchain;
-use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::is_test;
 use crate::plan::syntax::GoFile;
 
 /// A source file of a lab.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct SourceFile {
     /// The contents of the source file.
     pub(super) text: String,
@@ -99,9 +100,8 @@ pub(super) struct Lab {
     pub(super) programs: Vec<Executable>,
     /// The tests that were generated from test scripts. Empty if the lab has ordinary Go tests.
     pub(super) script_tests: Vec<ScriptTest>,
-    /// The Raft interface that scenarios use, or `None` if this build runs the lab's ordinary
-    /// tests.
-    pub(super) scenario_interface: Option<RaftInterface>,
+    /// What the inspector has found in `files`. It is empty until the lab is inspected.
+    pub(super) inspection: Inspection,
     /// Whether the lab's tests may start subprocesses.
     pub(super) starts_programs: bool,
     /// The Go source files. Each path consists of the package's import path and the file name.
@@ -255,12 +255,23 @@ impl Lab {
     /// Returns the names of the package's test functions. Fuzz tests and examples come last, so
     /// that an ordinary test keeps its ID if two IDs collide.
     pub(super) fn test_names(&self) -> Vec<String> {
-        let tests = self.files.iter().filter(|(path, _)| self.is_package_test_file(path));
-        let tests = tests.filter(|(path, file)| is_built(path, &file.text));
         let mut tests: Vec<_> =
-            tests.flat_map(|(_, file)| GoFile::read(&file.text).tests).collect();
+            self.inspection.tests.iter().map(|test| test.name.clone()).collect();
         tests.sort_by_key(|name| !name.starts_with("Test"));
         tests
+    }
+
+    /// Returns a note that lists the test files that Go's build constraints exclude.
+    pub(super) fn excluded_tests_note(&self) -> Option<String> {
+        let excluded = self.inspection.excluded_files.iter().filter(|path| is_test(path));
+        let excluded: Vec<_> = excluded
+            .map(|path| self.tested_folder().join(base_name(path)).display().to_string())
+            .collect();
+        file_list_note(
+            &excluded,
+            "these test files are skipped because of their build constraints, as they are by `go \
+             test`",
+        )
     }
 
     /// Returns whether `file` is a test file of the tested package.

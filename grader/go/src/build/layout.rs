@@ -15,17 +15,16 @@ use serde::Serialize;
 
 use super::base_folder::LAB_FOLDER_IN_RUN;
 use super::compile::output_path;
-use super::hooks::Hooks;
-use super::lab::{Lab, base_name};
+use super::lab::Lab;
 use super::raft_interface::RaftInterface;
 use super::{GoBuilder, runtime};
 use crate::cache::PROGRAM;
 use crate::calibration;
 use crate::exit::Result;
 use crate::harness::place;
-use crate::observer::{RaftDetection, RecordingObserver};
+use crate::observer::RecordingObserver;
 use crate::plan::is_test;
-use crate::plan::syntax::{string_literals, tokenize};
+use crate::plan::syntax::string_literals;
 use crate::settings::Violations;
 
 /// The description of a lab that is passed to the judge as a JSON argument. The type `lab` in
@@ -122,7 +121,7 @@ impl GoBuilder<'_> {
             start: self.base.date.unix_s(),
             starts_programs: lab.starts_programs,
             runs_go: runs_go(lab),
-            reuses_timers: reuses_timers(lab),
+            reuses_timers: lab.inspection.reuses_timers,
             module: &lab.module_path,
             top: LAB_FOLDER_IN_RUN,
             aliases: base_folder_alias(lab).into_iter().collect(),
@@ -150,14 +149,14 @@ impl GoBuilder<'_> {
         let observer = RecordingObserver {
             unrecorded_reason: (self.patched_runtime.is_none())
                 .then(|| runtime::unrecorded_reason(&self.toolchain, self.detects_races)),
-            raft_detection: detect_raft(lab, &self.base.settings.calls),
-            has_key_value_client: has_key_value_client(lab, &self.base.settings.calls),
+            raft_detection: lab.inspection.raft,
+            has_key_value_client: lab.inspection.has_key_value_client,
             starts_programs: lab.starts_programs,
             violations: self.base.settings.violations,
             has_snapshots: false,
             dialect: None,
         };
-        let Some(RaftInterface { has_snapshots, .. }) = lab.scenario_interface else {
+        let Some(RaftInterface { has_snapshots, .. }) = lab.inspection.raft_interface else {
             return Ok(observer);
         };
         let dialect = calibration::learn_dialect(program, has_snapshots, self.interrupt.cancel())?;
@@ -209,38 +208,6 @@ fn base_folder_alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
     is_used.then(|| (base_in_run.with_file_name(name), base_in_run))
 }
 
-/// Detects whether `lab` contains a Raft, based on the name of its package and the identifiers in
-/// its sources.
-fn detect_raft(lab: &Lab, calls: &[String]) -> RaftDetection {
-    let texts = || lab.files.iter().map(|(path, file)| (&**path, &*file.text));
-    let has_append_entries = |(_, text)| {
-        tokenize(text).iter().any(|token| token.text.to_lowercase().contains("appendentr"))
-    };
-    let graded_package = Path::new(&lab.graded_package);
-    // A service's lab includes the Raft that it is built on, in a package such as `raft1`.
-    let is_in_raft_package = |(file, _): (&Path, _)| {
-        let package = base_name(file.parent().unwrap_or(file));
-        package.to_string_lossy().trim_end_matches(|character: char| character.is_ascii_digit())
-            == "raft"
-    };
-    if !base_name(graded_package).to_string_lossy().starts_with("raft")
-        && !texts().any(is_in_raft_package)
-        && !texts().any(has_append_entries)
-    {
-        RaftDetection::Absent
-    } else if Hooks::from_sources(texts(), graded_package, calls).has_raft() {
-        RaftDetection::Hooked
-    } else {
-        RaftDetection::Unhooked
-    }
-}
-
-/// Returns whether the sources of `lab` contain a client of a key/value store.
-fn has_key_value_client(lab: &Lab, calls: &[String]) -> bool {
-    let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
-    Hooks::from_sources(texts, Path::new(&lab.graded_package), calls).has_key_value_client()
-}
-
 /// Returns whether the tests of `lab` may run the `go` command.
 ///
 /// If the course's tests are used, only the course's files are searched for a `go` command.
@@ -251,27 +218,6 @@ fn runs_go(lab: &Lab) -> bool {
     lab.starts_programs
         && lab.script_tests.is_empty()
         && tester_files.any(|file| string_literals(&file.text).iter().any(is_command))
-}
-
-/// Returns whether `lab` may depend on the timer behaviour before Go 1.23. In those versions, a
-/// tick stayed in the timer's channel after `Stop` or `Reset`, and `len` counted it.
-fn reuses_timers(lab: &Lab) -> bool {
-    let (mut creates_timer, mut reuses_timer) = (false, false);
-    for file in lab.files.values() {
-        let words: Vec<&str> = tokenize(&file.text).iter().map(|token| token.text).collect();
-        for statement in words.split(|word| matches!(*word, "\n" | ";" | "{")) {
-            let contains_any =
-                |candidates: &[&str]| statement.iter().any(|word| candidates.contains(word));
-            if contains_any(&["len", "cap"])
-                && statement.windows(3).any(|window| window == [".", "C", ")"])
-            {
-                return true;
-            }
-            creates_timer |= contains_any(&["NewTimer", "NewTicker"]);
-            reuses_timer |= contains_any(&["Reset", "Stop"]) && !contains_any(&["defer"]);
-        }
-    }
-    creates_timer && reuses_timer
 }
 
 /// Writes `bytes` to `file` and makes the file executable, which `place` requires.

@@ -2,7 +2,7 @@
 //! builds the judge that runs this binary.
 //!
 //! ```text
-//! package ─► lab ─► refusals? ─► stage ─► fetch ─► compile ─► layout
+//! package ─► lab ─► inspection ─► refusals? ─► stage ─► fetch ─► compile ─► layout
 //! ```
 //!
 //! | module | purpose |
@@ -17,7 +17,7 @@
 //! | `imports` | converts between import paths and folders |
 //! | `base_folder` | maps a lab's folders to import paths and to paths in a run |
 //! | `data` | collects the data files that tests read |
-//! | `variables` | finds the environment variables that a lab reads |
+//! | `inspection`, `inspector/` | find tests and servers with Go's parser, and compute the edits |
 //! | `refusals` | finds forbidden code in a submission |
 //! | `suites` | groups tests into suites by their names |
 //! | `multi_lab` | combines several labs of a course into one catalogue |
@@ -26,15 +26,12 @@
 //! | `carried` | collects the files that an offline autograder needs |
 //! | `script`, `shell/` | generate Go tests from a test script, and interpret bash |
 //! | `stage` | writes the instrumented sources to a build folder |
-//! | `loops` | instruments loops, so that they take simulated time |
-//! | `spins` | finds loop iterations that have no side effects |
-//! | `shapes`, `hooks` | recognize servers, clients and the network, and add recording hooks |
-//! | `raft_interface` | recognizes the interface of a course's Raft |
+//! | `raft_interface` | describes the interface of a course's Raft |
 //! | `player` | builds the test binary that runs scenarios on a Raft |
 //! | `dependencies` | instruments the loops in copies of third-party modules |
-//! | `redirect` | redirects calls of `runtime.Caller` and `log.Fatal` |
 //! | `fetch` | downloads third-party modules |
 //! | `compile` | compiles the test binary, programs and plugins |
+//! | `test_list` | compares the listed tests with the tests that `go test` compiles |
 //! | `layout` | makes the built files accessible to runs |
 //! | `network` | decides whether runs get network access |
 //! | `command` | runs `go` in the sandbox |
@@ -43,7 +40,7 @@
 //! | `hidden_tests` | removes hidden tests from compiler errors |
 //! | `cgo` | finds packages that need cgo |
 //! | `runtime` | patches Go's runtime, so that the seed determines a run |
-//! | `judge` | builds the judge |
+//! | `judge` | builds the judge and the inspector |
 //! | `sample` | checks the machine with a known-good lab |
 //! | `judge/` | the judge's Go code, which runs a test in a subprocess and decides the verdict |
 
@@ -66,32 +63,28 @@ mod errors;
 mod fetch;
 mod fingerprint;
 mod hidden_tests;
-mod hooks;
 mod imports;
+mod inspection;
 pub mod install;
 mod judge;
 mod lab;
 mod layout;
 pub mod library;
-mod loops;
 mod module;
 mod multi_lab;
 pub mod network;
 mod player;
 mod raft_interface;
 mod reader;
-mod redirect;
 mod refusals;
 mod runtime;
 mod sample;
 mod script;
 pub mod servers;
-mod shapes;
-mod spins;
 mod stage;
 mod suites;
+mod test_list;
 pub mod toolchain;
-pub mod variables;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -100,7 +93,7 @@ use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use protocol::Catalogue;
 use regex_lite::Regex;
@@ -201,9 +194,30 @@ impl<'a> GoBuilder<'a> {
             return self.build_multi_lab_harness(package, wanted);
         }
         let lab = Lab::read(package).map_err(|error| unreadable_error(&package.folder, &error))?;
+        let toolkit_time = self.prepare_tools(&package.folder)?;
+        let lab = self.inspect_lab(lab, false)?;
         let catalogue = self.catalogue(&lab)?;
         let harness = self.build_lab_harness(lab, package, catalogue)?;
-        Ok(Harness { ungraded_test_notes: package.ungraded_test_notes(), ..harness })
+        Ok(Harness {
+            ungraded_test_notes: package.ungraded_test_notes(),
+            toolkit_time: toolkit_time + harness.toolkit_time,
+            ..harness
+        })
+    }
+
+    /// Builds the judge and the inspector unless they are cached, and returns the time that this
+    /// took. The progress line shows the name of `folder`.
+    fn prepare_tools(&self, folder: &Path) -> Result<Duration> {
+        let start = Instant::now();
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        self.ensure_judge(&mut self.start_activity(&name, ""))?;
+        Ok(start.elapsed())
+    }
+
+    /// Reads and inspects the lab of `package`.
+    fn read_lab(&self, package: &GoPackage) -> Result<Lab> {
+        let lab = Lab::read(package).map_err(|error| unreadable_error(&package.folder, &error))?;
+        self.inspect_lab(lab, false)
     }
 
     /// Starts a progress line that says "building `name`", followed by `purpose`. The line is
@@ -216,8 +230,8 @@ impl<'a> GoBuilder<'a> {
         }
     }
 
-    /// Checks `lab` for forbidden code, and builds its harness. `lab` was read from `package`, and
-    /// `catalogue` lists its tests.
+    /// Checks `lab` for forbidden code, and builds its harness. `lab` was read from `package` and
+    /// inspected, and `catalogue` lists its tests.
     fn build_lab_harness(
         &self,
         mut lab: Lab,
@@ -253,13 +267,9 @@ impl<'a> GoBuilder<'a> {
                 return Err(refused(&name, folder, &helper_refusals));
             }
         }
-        if let Some(interface) = lab.scenario_interface.clone() {
-            player::add_to_lab(&mut lab, &interface);
-        }
-        let mut activity = self.start_activity(
-            &name,
-            if lab.scenario_interface.is_some() { " for scenarios" } else { "" },
-        );
+        let is_for_scenarios = lab.inspection.raft_interface.is_some();
+        let mut activity =
+            self.start_activity(&name, if is_for_scenarios { " for scenarios" } else { "" });
         let start = Instant::now();
         if let Some(course) = package.course.as_ref().filter(|_| lab.has_replaced_source) {
             self.check_course(course, &mut activity)?;
@@ -326,7 +336,8 @@ impl<'a> GoBuilder<'a> {
         notes.extend(other_notes.chain(race_note).map(session_note));
         let program = Program { network: network.is_allowed, ..program };
         let files = (placed_files, Some(stage));
-        Ok(Harness { notes, ..Harness::new(program, files, &self.base.sandbox, catalogue) })
+        let harness = Harness::new(program, files, &self.base.sandbox, catalogue);
+        Ok(Harness { notes, read_variables: lab.inspection.variables, ..harness })
     }
 
     /// Returns the time, in seconds, that it takes to recompile `package` after a source change.
@@ -340,6 +351,7 @@ impl<'a> GoBuilder<'a> {
         }
         let judge = self.ensure_judge(&mut Activity::unseen())?;
         let start = Instant::now();
+        let lab = self.inspect_lab(lab, false)?;
         self.build(
             &lab,
             &package.folder,

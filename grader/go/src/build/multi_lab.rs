@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 
 use protocol::{Catalogue, Failure, FailureKind, PROTOCOL, SuiteInfo};
 use regex_lite::Regex;
@@ -18,6 +17,7 @@ use crate::exit::{Defect, Result, Stop};
 use crate::harness::{Harness, Wanted, adopt_orphans};
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
+use crate::terminal::Activity;
 
 /// Maximum number of compiler output lines to show for a lab.
 const MAX_COMPILER_LINES: usize = 20;
@@ -37,6 +37,7 @@ impl GoBuilder<'_> {
         submission: &GoPackage,
         wanted: Wanted<'_>,
     ) -> Result<Harness> {
+        let toolkit_time = self.prepare_tools(&submission.folder)?;
         let mut notes = Vec::new();
         let parts = self.graded_lab_catalogues(submission, &mut notes)?;
         let catalogue = merge_catalogues(&parts, &base_name(&submission.folder).to_string_lossy());
@@ -46,9 +47,7 @@ impl GoBuilder<'_> {
             let message = [vec![message], notes].concat().join(". Note: ");
             return Err(super::no_tests_error(submission, message));
         }
-        let start = Instant::now();
-        let judge = self.ensure_judge(&mut self.start_activity(&catalogue.submission, ""))?;
-        let toolkit_time = start.elapsed();
+        let judge = self.ensure_judge(&mut Activity::unseen())?;
         let unbuilt_failure =
             Failure::new(FailureKind::Internal, "the lab that contains this test was not built");
         let mut harness =
@@ -73,6 +72,7 @@ impl GoBuilder<'_> {
             let new_notes: Vec<_> =
                 lab_harness.notes.iter().filter(|note| !notes.contains(note)).cloned().collect();
             notes.extend(new_notes);
+            harness.read_variables.extend_from_slice(&lab_harness.read_variables);
             harness.program.network |= lab_harness.program.network;
             harness.parts.push(Harness { catalogue, ..lab_harness });
         }
@@ -100,7 +100,8 @@ impl GoBuilder<'_> {
             self.course_lab_catalogues(course)?
         } else {
             let labs = submission.labs.iter().map(|package| {
-                (submission.lab_path(package), Lab::read(package).ok(), package.is_further)
+                let lab = Lab::read(package).ok().and_then(|lab| self.inspect_tests(lab).ok());
+                (submission.lab_path(package), lab, package.is_further)
             });
             self.lab_catalogues(
                 labs.collect(),
@@ -137,11 +138,7 @@ impl GoBuilder<'_> {
     /// Builds one lab of a course. A build error without a source location may be the machine's
     /// fault. In that case, checks the machine with a known-good lab and builds again.
     fn build_lab_with_retry(&self, package: &GoPackage, catalogue: &Catalogue) -> Result<Harness> {
-        let build = || {
-            let lab = Lab::read(package)
-                .map_err(|error| super::unreadable_error(&package.folder, &error))?;
-            self.build_lab_harness(lab, package, catalogue.clone())
-        };
+        let build = || self.build_lab_harness(self.read_lab(package)?, package, catalogue.clone());
         match build() {
             Err(stop)
                 if stop.defect() == Some(Defect::DoesNotBuild) && stop.mistakes.is_empty() =>
@@ -162,7 +159,8 @@ impl GoBuilder<'_> {
 
     fn course_lab_catalogues(&self, course: &Course) -> Result<Vec<LabCatalogue>> {
         let lab = |lab_course: Course| {
-            Ok((lab_course.package.clone(), Some(read_course_lab(&lab_course)?), false))
+            let lab = self.inspect_tests(read_course_lab(&lab_course)?)?;
+            Ok((lab_course.package, Some(lab), false))
         };
         self.lab_catalogues(course.each().into_iter().map(lab).collect::<Result<_>>()?, false)
     }

@@ -10,15 +10,12 @@ use std::path::Path;
 use protocol::{Catalogue, Failure, FailureKind};
 use reports::remarks::{Note, Subject};
 
-use super::hooks::{is_rpc_call, is_storage_write, value_expression};
-use super::lab::{Lab, SourceFile, base_name};
+use super::lab::{Lab, SourceFile};
 use super::raft_interface::{RaftInterface, is_raft};
-use super::shapes::{Function, parse_functions};
-use super::{GoBuilder, loops, multi_lab, runtime, stage};
+use super::{GoBuilder, multi_lab, runtime};
 use crate::exit::{Result, Stop};
 use crate::harness::Harness;
 use crate::plan::package::GoPackage;
-use crate::plan::syntax::tokenize;
 use crate::scenarios::{RAFT, SNAPSHOTS};
 use crate::terminal::Activity;
 
@@ -26,6 +23,11 @@ use crate::terminal::Activity;
 pub(super) const PLAYER_PACKAGE: &str = "graderharness/player";
 /// Name of the generated file with the test function that starts the scenario player.
 const ENTRY_FILE: &str = "grader_player_test.go";
+/// Name of that test function.
+pub(super) const SCENARIO_TEST: &str = "TestGraderScenario";
+
+const UNSUPPORTED_SNAPSHOTS_NOTE: &str = "scenarios do not test snapshots, because `Snapshot` or \
+    `CondInstallSnapshot` does not have the same parameters as in MIT's lab";
 
 impl GoBuilder<'_> {
     /// Builds the harness that runs the scenarios in `tests` on the Raft in `submission`. The
@@ -56,12 +58,14 @@ impl GoBuilder<'_> {
             let reason = runtime::unrecorded_reason(&self.toolchain, self.detects_races);
             return refused(FailureKind::Undetermined, &reason);
         }
-        let reason = match RaftInterface::find(&lab) {
-            Err(part) => format!(
+        let lab = self.inspect_lab(lab, true)?;
+        let reason = match lab.inspection.raft_interface.clone() {
+            None => format!(
                 "`grader` needs a Raft with the same interface as in MIT's lab, but could not find \
-                 {part}"
+                 {}",
+                lab.inspection.missing_part
             ),
-            Ok(interface) => match self.build_with_player(lab, interface, package, tests) {
+            Some(interface) => match self.build_with_player(lab, &interface, package, tests) {
                 Err(stop) if stop.defect().is_some() => {
                     let error = stop.reason.as_deref().unwrap_or(&stop.message);
                     format!(
@@ -75,9 +79,7 @@ impl GoBuilder<'_> {
         // Check whether the Raft builds with the course's tests. If it does not, the error is the
         // student's fault. If the submission is a single lab, the caller has already done this
         // build.
-        let build = || {
-            self.build_lab_harness(Lab::read(package).map_err(Stop::usage)?, package, tests.clone())
-        };
+        let build = || self.build_lab_harness(self.read_lab(package)?, package, tests.clone());
         match (!submission.labs.is_empty()).then(build).transpose() {
             Err(stop) if stop.defect().is_some() => {
                 unplayable(multi_lab::build_failure(&submission.lab_path(package), &stop), stop)
@@ -92,75 +94,24 @@ impl GoBuilder<'_> {
 
     fn build_with_player(
         &self,
-        lab: Lab,
-        interface: RaftInterface,
+        mut lab: Lab,
+        interface: &RaftInterface,
         package: &GoPackage,
         tests: &Catalogue,
     ) -> Result<Harness> {
         let kinds = [RAFT].into_iter().chain(interface.has_snapshots.then_some(SNAPSHOTS));
         let explorers = Some(kinds.map(str::to_owned).collect());
-        let notes =
-            Vec::from_iter(interface.snapshot_note.map(|text| Note::new(text, Subject::Session)));
-        let lab = Lab { scenario_interface: Some(interface), ..lab };
+        let note = interface.has_unsupported_snapshots.then_some(UNSUPPORTED_SNAPSHOTS_NOTE);
+        let notes = Vec::from_iter(note.map(|text| Note::new(text, Subject::Session)));
+        lab.programs.clear();
+        lab.starts_programs = false;
+        let text = entry_source(lab.inspection.test_main_package.trim_suffix("_test"), interface);
+        let entry = SourceFile { text, is_from_course: true };
+        lab.files.insert(Path::new(&lab.package).join(ENTRY_FILE), entry);
         let harness =
             self.build_lab_harness(lab, package, Catalogue { explorers, ..tests.clone() })?;
         Ok(Harness { notes, ..harness })
     }
-}
-
-/// Changes the sources of `lab` so that its test binary can run scenarios. Line numbers do not
-/// change.
-pub(super) fn add_to_lab(lab: &mut Lab, interface: &RaftInterface) {
-    lab.programs.clear();
-    lab.starts_programs = false;
-    for (path, file) in &mut lab.files {
-        let tokens = tokenize(&file.text);
-        let file_functions = parse_functions(&tokens);
-        let is_tester =
-            base_name(path.parent().unwrap_or(path)).to_string_lossy().starts_with("tester");
-        let calls = file_functions
-            .iter()
-            .filter_map(|function| Some((function.body_start, player_call(function, interface)?)));
-        let mut edits: Vec<_> = calls.collect();
-        if !edits.is_empty() {
-            let end = tokens[1].start + tokens[1].text.len();
-            edits.push((end, format!("; import graderPlayer \"{PLAYER_PACKAGE}\"")));
-        }
-        edits.extend(file_functions.iter().filter(|_| is_tester).filter_map(disable_annotation));
-        file.text = loops::apply_insertions(&file.text, edits);
-    }
-    let text = entry_source(&stage::tested_package_name(lab), interface);
-    lab.files.insert(
-        Path::new(&lab.package).join(ENTRY_FILE),
-        SourceFile { text, is_from_course: true },
-    );
-}
-
-/// Returns the call of the scenario player to insert at the start of `function`. Returns `None`
-/// unless `function` sends an RPC or writes to stable storage.
-fn player_call(function: &Function<'_>, interface: &RaftInterface) -> Option<String> {
-    let receiver = value_expression(function.receiver.as_ref()?);
-    if is_rpc_call(function) && function.receiver_type()? == interface.endpoint_type {
-        let values: Vec<_> = function.signature.parameters.iter().map(value_expression).collect();
-        return Some(format!(" return graderPlayer.Call({receiver}, {});", values.join(", ")));
-    }
-    (is_storage_write(function) && function.receiver_type()? == interface.storage_type)
-        .then(|| format!(" defer graderPlayer.Saved({receiver});"))
-}
-
-/// Returns a `return` statement that disables `function`, and the byte offset at which to insert
-/// the statement. Only functions that add an annotation to the HTML page of MIT's tester are
-/// disabled.
-///
-/// Students may call such functions, but the functions work only while MIT's tester runs.
-fn disable_annotation(function: &Function<'_>) -> Option<(usize, String)> {
-    let statement = match &*function.signature.results {
-        _ if !function.is_exported() || !function.name.contains("Annotat") => return None,
-        [] => " return;",
-        [time] if time.type_name == "int64" => " return 0;",
-        _ => return None,
-    };
-    Some((function.body_start, statement.to_owned()))
 }
 
 /// Returns the source of [`ENTRY_FILE`]. The generated code passes the scenario player's notes to
@@ -180,7 +131,7 @@ fn entry_source(package: &str, interface: &RaftInterface) -> String {
 
 import (graderNotes "runtime"; graderTesting "testing"; graderPlayer "{PLAYER_PACKAGE}")
 
-func TestGraderScenario(t *graderTesting.T) {{
+func {SCENARIO_TEST}(t *graderTesting.T) {{
     graderPlayer.Play(t, graderPlayer.Lab{{
         Make: {constructor}, Copy: "{copy_method}", Kill: "{kill_method}",
         AsksToInstall: {asks_to_install}, ReadsSnapshot: {reads_snapshot},

@@ -16,6 +16,7 @@ mod sources;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail, ensure};
@@ -25,17 +26,17 @@ use sha2::{Digest, Sha256};
 use super::base_folder::BaseFolder;
 use super::data::{self, DataFiles};
 use super::imports::import_path;
+use super::inspection::{Edit, Inspection, apply_edits};
 use super::lab::{self, Assembly, Executable, GeneratedPackage, Lab, SourceFile, base_name};
-use super::loops::apply_replacements;
 use super::module::GoMod;
 use super::script;
 use crate::cache::short_name;
 use crate::files::{self, Links};
 use crate::folders;
-use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::is_test;
 use crate::plan::package::GoPackage;
+use crate::plan::platforms::is_for_this_machine;
 use crate::plan::syntax::{GoFile, find_word_line};
 
 /// Maximum number of source files in a lab.
@@ -69,6 +70,7 @@ impl Lab {
             return Self::from_script_package(reader, script_package);
         }
         let files = reader.select_files(&tested_folder);
+        reader.ensure_tests_are_read()?;
         choose_base_folder(&mut reader, &files);
         reader.add_package(&tested_folder, &reader.import_path_of(&tested_folder), files)?;
         reader.ensure_submitted_files()?;
@@ -116,10 +118,9 @@ impl Lab {
 
     fn from_reader(reader: LabReader<'_>, data: DataFiles, starts_programs: bool) -> Self {
         let package = reader.package;
-        let mut notes = Vec::from_iter(reader.excluded_tests_note());
         let unused_file_notes = reader.unused_file_notes();
         let left_out = [&*data.left_out, &reader.skipped_embeds].concat();
-        notes.extend(file_list_note(
+        let notes = Vec::from_iter(file_list_note(
             &left_out,
             "the tests cannot read these files, because the files exceed the size limit",
         ));
@@ -133,7 +134,7 @@ impl Lab {
             replaced_sources.any(|file| file.parent().is_some_and(is_written));
         let root = package.root.as_ref().unwrap_or(&package.folder);
         Self {
-            scenario_interface: None,
+            inspection: Inspection::default(),
             package: reader.import_path_of(&reader.tested_folder),
             graded_package: reader.import_path_of(&reader.tested_folder),
             module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),
@@ -241,7 +242,7 @@ impl<'a> LabReader<'a> {
             if has_assembly && folder.starts_with("vendor") {
                 // Drop the files for other platforms, because a vendored package with assembly has
                 // megabytes of them.
-                files.retain(|file, _| is_built(file, ""));
+                files.retain(|file, _| is_for_this_machine(file));
             }
             for (file, mut source) in files {
                 let imports = GoFile::read(&source.text).imports;
@@ -249,13 +250,14 @@ impl<'a> LabReader<'a> {
                 for import in imports.iter().rev() {
                     if let Some(target) = self.resolve_import(&folder, &import.text) {
                         let path = self.import_path_of(&target);
-                        edits.push((import.byte_range.clone(), path.clone()));
+                        let Range { start, end } = import.byte_range;
+                        edits.push(Edit { start, end, text: path.clone() });
                         pending.push((target, path, None));
                     } else if self.is_external_import(&import.text) {
                         self.external_imports.insert(import.text.clone());
                     }
                 }
-                source.text = apply_replacements(&source.text, edits);
+                source.text = apply_edits(&source.text, &edits);
                 self.source_bytes += source.text.len();
                 self.files.insert(Path::new(&path).join(file), source);
                 ensure!(
@@ -332,26 +334,11 @@ impl<'a> LabReader<'a> {
         );
         replaced_note.into_iter().chain(ignored_note).collect()
     }
-
-    /// Returns a note that lists the test files that Go's build constraints exclude.
-    fn excluded_tests_note(&self) -> Option<String> {
-        let is_excluded =
-            |(path, file): &(&PathBuf, &SourceFile)| is_test(path) && !is_built(path, &file.text);
-        let excluded = self.files.iter().filter(is_excluded);
-        let excluded: Vec<_> = excluded
-            .map(|(path, _)| self.tested_folder.join(base_name(path)).display().to_string())
-            .collect();
-        file_list_note(
-            &excluded,
-            "these test files are skipped because of their build constraints, as they are by `go \
-             test`",
-        )
-    }
 }
 
 /// Returns a note that consists of `heading` and the list of `files`, or `None` if `files` is
 /// empty.
-fn file_list_note(files: &[String], heading: &str) -> Option<String> {
+pub(super) fn file_list_note(files: &[String], heading: &str) -> Option<String> {
     (!files.is_empty()).then(|| protocol::cut(&format!("{heading}: {}", files.join(", "))))
 }
 
@@ -427,7 +414,6 @@ mod tests {
             "6.5840/raft/raft_test.go",
         ];
         assert_eq!(paths(&lab), expected);
-        assert_eq!(lab.test_names(), ["TestA"]);
         assert_eq!(lab.display_path(Path::new(expected[1])), Path::new("net/net.go"));
         assert_eq!(lab.display_path(Path::new(expected[2])), Path::new("raft.go"));
     }

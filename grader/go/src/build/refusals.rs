@@ -2,18 +2,18 @@
 //!
 //! A submission runs in the same process as the tests. The forbidden code could access the memory
 //! of the tests, or change the meaning of identifiers in them. An honest solution does not need
-//! such code. `testing/forgeries` contains attempts to forge a verdict, and none of them passes.
+//! such code. `inspector/refusals.go` finds the forbidden declarations and functions.
+//! `testing/forgeries` contains attempts to forge a verdict, and none of them passes.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::imports::STAGED_VENDOR_FOLDER;
+use super::inspection::Finding;
 use super::lab::{Lab, SourceFile};
 use super::player::PLAYER_PACKAGE;
 use super::stage::HARNESS_PACKAGE;
 use crate::plan::is_test;
-use crate::plan::missing::undeclared_names;
-use crate::plan::syntax::{GoFile, Name, find_word_line, tokenize};
+use crate::plan::syntax::{GoFile, Name};
 use crate::refusal::Refusal;
 
 /// The advice that is shown after a submission is rejected for forbidden code. It mentions
@@ -25,52 +25,6 @@ pub(super) const ALLOW_UNSAFE_ADVICE: &str = "If the lab needs such code, the in
 /// to the grader.
 const FORBIDDEN_PACKAGES: [&str; 7] =
     ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS_PACKAGE, PLAYER_PACKAGE];
-
-/// Library functions that a submission may not use. `NewAt` reinterprets arbitrary memory, and
-/// `WriteHeapDump` writes all memory to a file. `MainStart` and `RunTests` can run fake tests.
-const FORBIDDEN_FUNCTIONS: [&str; 4] = ["MainStart", "NewAt", "RunTests", "WriteHeapDump"];
-
-/// Predeclared Go identifiers that a submission may not redefine, because a redefinition would also
-/// apply to the tests. Newer built-ins are allowed, because older labs define their own `max`.
-const PROTECTED_IDENTIFIERS: [&str; 37] = [
-    "append",
-    "bool",
-    "byte",
-    "cap",
-    "close",
-    "complex",
-    "complex128",
-    "complex64",
-    "copy",
-    "delete",
-    "error",
-    "false",
-    "float32",
-    "float64",
-    "imag",
-    "int",
-    "int16",
-    "int32",
-    "int64",
-    "int8",
-    "iota",
-    "len",
-    "make",
-    "new",
-    "nil",
-    "panic",
-    "real",
-    "recover",
-    "rune",
-    "string",
-    "true",
-    "uint",
-    "uint16",
-    "uint32",
-    "uint64",
-    "uint8",
-    "uintptr",
-];
 
 /// Returns a `Refusal` for each use of forbidden code in the submitted Go files of `lab`.
 pub(super) fn check_submission(lab: &Lab) -> Vec<Refusal> {
@@ -101,39 +55,11 @@ pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
 /// then left a part of its tests, such as `config.go`, out of its folder, so the submission would
 /// supply the checks that judge it.
 pub(super) fn check_test_helpers(lab: &Lab) -> Vec<Refusal> {
-    let (course_files, submitted): (Vec<_>, Vec<_>) =
-        lab.files.iter().partition(|(_, file)| file.is_from_course);
-    let mut refusals = Vec::new();
-    for (path, SourceFile { text, .. }) in submitted {
-        let takes_test = |function: &&Name| {
-            let parameters = text[function.byte_range.end..].split(')').next();
-            parameters.is_some_and(|parameters| parameters.contains("testing.T"))
-        };
-        let functions = GoFile::read(text).functions;
-        let helpers: Vec<&Name> = functions.iter().filter(takes_test).collect();
-        if helpers.is_empty() {
-            continue;
-        }
-        let neighbours = course_files.iter().filter(|(other, _)| other.parent() == path.parent());
-        let mut needed = BTreeSet::new();
-        for (_, file) in neighbours.clone() {
-            needed.extend(undeclared_names(&tokenize(&file.text)));
-        }
-        for (_, file) in neighbours {
-            for declared in GoFile::read(&file.text).functions {
-                needed.remove(&*declared.text);
-            }
-        }
-        if let Some(helper) = helpers.iter().find(|helper| needed.contains(&*helper.text)) {
-            let why = format!(
-                "the course's tests call `{}`, but a submission may not supply a part of the \
-                 tests. The course must add this file to its tests folder",
-                helper.text
-            );
-            refusals.push(Refusal { file: lab.display_path(path), line: Some(helper.line), why });
-        }
-    }
-    refusals
+    lab.inspection.test_helpers.iter().map(|finding| to_refusal(lab, finding)).collect()
+}
+
+fn to_refusal(lab: &Lab, Finding { file, line, reason }: &Finding) -> Refusal {
+    Refusal { file: lab.display_path(file), line: Some(*line), why: reason.clone() }
 }
 
 /// Returns the original import path of a vendored package, given its `path` in the build folder.
@@ -163,22 +89,9 @@ fn check_files<'a>(
                 refuse(*line, format!("submissions may not import the package `{package}`"));
             }
         }
-        for name in file.functions.iter().chain(&file.other_declarations) {
-            if PROTECTED_IDENTIFIERS.contains(&&*name.text) {
-                let word = &name.text;
-                refuse(
-                    name.line,
-                    format!(
-                        "this declaration redefines Go's built-in name `{word}`. Choose a \
-                         different name"
-                    ),
-                );
-            }
-        }
-        for word in FORBIDDEN_FUNCTIONS {
-            if let Some(line) = find_word_line(text, word) {
-                refuse(line, format!("submissions may not use the function `{word}`"));
-            }
+        for finding in lab.inspection.forbidden_code.iter().filter(|finding| finding.file == *path)
+        {
+            refuse(finding.line, finding.reason.clone());
         }
         for (number, line) in text.lines().enumerate() {
             let patterns = line.split_once("//go:embed").map_or("", |(_, patterns)| patterns);
@@ -263,14 +176,6 @@ mod tests {
     }
 
     #[test]
-    fn forbidden_code_check_accepts_an_ordinary_submission() {
-        let honest = "package raft\nimport (\"os\"; \"reflect\")\n\
-                      func max(a, b int) int { return a }\n\
-                      func (rf *Raft) len() { true := 1; _ = true } // unsafe, NewAt\n";
-        assert_eq!(refusal_messages(honest, false), Vec::<String>::new());
-    }
-
-    #[test]
     fn submission_that_embeds_course_source_files_is_rejected() {
         let is_refused = |patterns: &str| {
             let file =
@@ -294,13 +199,9 @@ mod tests {
     }
 
     #[test]
-    fn forbidden_code_is_reported_with_line_numbers() {
-        let text = "package raft\nimport \"\\x75nsafe\"\nfunc len() {}\nvar a = reflect.NewAt\n";
-        let lines = [
-            r"a.go:2: submissions may not import the package `\x75nsafe`",
-            "a.go:3: this declaration redefines Go's built-in name `len`. Choose a different name",
-            "a.go:4: submissions may not use the function `NewAt`",
-        ];
+    fn forbidden_import_is_reported_with_its_line_number() {
+        let text = "package raft\nimport \"\\x75nsafe\"\n";
+        let lines = [r"a.go:2: submissions may not import the package `\x75nsafe`"];
         assert_eq!(refusal_messages(text, false), lines);
         assert_eq!(refusal_messages(text, true), Vec::<String>::new());
     }

@@ -143,15 +143,8 @@ impl PatchedRuntime {
         Ok(Self { files, digest: hash.finalize().into() })
     }
 
-    /// Adds the patched runtime, and the code that instruments labs for it, to `hash`.
+    /// Adds the patched runtime to `hash`.
     pub(super) fn hash(&self, hash: &mut Sha256) {
-        // Include the instrumentation code, because cached executables contain the runtime calls
-        // that this code inserts.
-        hash.update(include_str!("loops.rs"));
-        hash.update(include_str!("spins.rs"));
-        hash.update(include_str!("hooks.rs"));
-        hash.update(include_str!("shapes.rs"));
-        hash.update(include_str!("redirect.rs"));
         hash.update(self.digest);
     }
 

@@ -74,15 +74,16 @@ impl GoBuilder<'_> {
         let package = GoPackage::new(folder, None, None);
         let lab = Lab::read(&package)
             .map_err(|error| machine::fault("cannot read the sample lab", error))?;
+        let label = "checking this machine with a known-good lab in Go".to_owned();
+        let mut activity =
+            if self.shows_progress { Activity::new(label) } else { Activity::unseen() };
+        let judge = self.ensure_judge(&mut activity)?;
+        let lab = self.inspect_lab(lab, false)?;
         let catalogue =
             suites::create_catalogue(&lab.package, &lab.test_names(), &BTreeMap::new())?;
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let requests = tests.map(|test| Ok(Request { clock, ..request(&test.id)? }));
         let requests = requests.collect::<Result<Vec<_>>>()?;
-        let label = "checking this machine with a known-good lab in Go".to_owned();
-        let mut activity =
-            if self.shows_progress { Activity::new(label) } else { Activity::unseen() };
-        let judge = self.ensure_judge(&mut activity)?;
         // If the sample does not build, also rebuild the judge. If that fails too, report the
         // judge's error, because it includes the remedy.
         let harness = self

@@ -102,7 +102,7 @@ fn qualified_names<'a>(tokens: &[Token<'a>]) -> BTreeMap<&'a str, Option<Vec<&'a
 
 /// Returns the names that appear only in positions where Go does not allow a declaration. Such
 /// names must be declared elsewhere in the package.
-pub(crate) fn undeclared_names<'a>(tokens: &[Token<'a>]) -> impl Iterator<Item = &'a str> {
+fn undeclared_names<'a>(tokens: &[Token<'a>]) -> impl Iterator<Item = &'a str> {
     let mut is_only_used = BTreeMap::new();
     // `braces` records for each open brace whether it belongs to an interface, because method
     // declarations in an interface look like calls.

@@ -2,21 +2,21 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `constraints` | evaluates build constraints, to find the files that `go test` compiles |
 //! | `course` | reads the course's files |
 //! | `handed_in` | finds the graded package in an upload |
 //! | `missing` | finds the packages that students must complete |
 //! | `package` | describes a submission: one package, or all labs of a course |
+//! | `platforms` | recognizes the names of files for other systems |
 //! | `script` | finds test scripts, and splits them into tests |
 //! | `skeleton` | finds the files of a starter that students write |
 //! | `survey` | finds all tests below a folder, and reports the tests that are not graded |
 //! | `syntax` | tokenizes a Go file, and parses its imports and declarations |
 
-pub(crate) mod constraints;
 pub mod course;
 pub mod handed_in;
-pub(crate) mod missing;
+mod missing;
 pub mod package;
+pub(crate) mod platforms;
 pub(crate) mod script;
 mod skeleton;
 mod survey;

@@ -1,5 +1,7 @@
-//! Parses a Go file without compiling it. Extracts the package name, the imports and the top-level
-//! declarations.
+//! Reads the package name, the imports, the top-level names and the string literals of a Go file.
+//!
+//! These facts select the files of a lab, which happens before Go is needed. All other questions
+//! about the code go to the inspector, which uses Go's own parser.
 
 use std::ops::Range;
 
@@ -23,9 +25,6 @@ pub struct GoFile {
     pub imports: Vec<Name>,
     /// The top-level functions, without methods.
     pub(crate) functions: Vec<Name>,
-    /// Names of the functions that `go test` runs: tests, fuzz tests, and examples with an expected
-    /// output.
-    pub(crate) tests: Vec<String>,
     /// The top-level constants, variables and types.
     pub(crate) other_declarations: Vec<Name>,
 }
@@ -40,7 +39,7 @@ impl GoFile {
     /// an error.
     pub fn read(text: &str) -> Self {
         let tokens = tokenize(text);
-        let mut parser = DeclarationParser { text, rest: &tokens, file: Self::default() };
+        let mut parser = DeclarationParser { rest: &tokens, file: Self::default() };
         while !parser.rest.is_empty() {
             parser.parse_declaration();
         }
@@ -92,23 +91,12 @@ pub(crate) struct Token<'a> {
     pub(crate) text: &'a str,
     line: usize,
     pub(crate) start: usize,
-    /// For an opening bracket, the number of tokens that follow it, up to and including the
-    /// closing bracket. If the bracket is never closed, this is `u32::MAX`. For other tokens, it is
-    /// 0.
-    enclosed_count: u32,
 }
 
 impl Token<'_> {
     /// Returns whether this token is the identifier, keyword or punctuation `text`.
     pub(crate) fn is(&self, text: &str) -> bool {
         matches!(self.kind, TokenKind::Word | TokenKind::Punctuation) && self.text == text
-    }
-
-    /// Returns the distance in tokens to the next token at the same nesting depth. For an opening
-    /// bracket, that is the token after the closing bracket. The distance may lead past the end of
-    /// the file.
-    pub(crate) fn distance_to_sibling(&self) -> usize {
-        self.enclosed_count as usize + 1
     }
 
     fn to_name(self) -> Name {
@@ -118,7 +106,7 @@ impl Token<'_> {
 
     /// Returns whether a line break after this token ends the statement. Unlike in Go, this is
     /// false after `++` and `--`, because each of their characters is a separate token.
-    pub(crate) fn can_end_statement(&self) -> bool {
+    fn can_end_statement(&self) -> bool {
         match self.kind {
             TokenKind::Word => !CONTINUING_KEYWORDS.contains(&self.text),
             TokenKind::StringLiteral | TokenKind::Number => true,
@@ -186,45 +174,17 @@ pub(crate) fn tokenize(text: &str) -> Vec<Token<'_>> {
         let newlines =
             if matches!(first, '\n' | '/' | '`') { piece.matches('\n').count() } else { 0 };
         match kind {
-            Some(kind) => tokens.push(Token { kind, text: piece, line, start, enclosed_count: 0 }),
+            Some(kind) => tokens.push(Token { kind, text: piece, line, start }),
             None if newlines > 0 && tokens.last().is_some_and(Token::can_end_statement) => {
                 let kind = TokenKind::StatementEnd;
-                tokens.push(Token { kind, text: "\n", line, start, enclosed_count: 0 });
+                tokens.push(Token { kind, text: "\n", line, start });
             }
             None => {}
         }
         line += newlines;
         start += length;
     }
-    match_brackets(&mut tokens);
     tokens
-}
-
-/// Sets the `enclosed_count` of each opening bracket. Parsers can then skip nested code in one
-/// step, so that deep nesting does not take quadratic time.
-fn match_brackets(tokens: &mut [Token<'_>]) {
-    let mut open_indices = Vec::new();
-    for index in 0..tokens.len() {
-        match tokens[index].text.as_bytes() {
-            [b'(' | b'[' | b'{'] => {
-                tokens[index].enclosed_count = u32::MAX;
-                open_indices.push(index);
-            }
-            [b')' | b']' | b'}'] => {
-                if let Some(open) = open_indices.pop() {
-                    tokens[open].enclosed_count = (index - open) as u32;
-                }
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Returns the indices of the tokens in `code` that are not inside brackets. An opening bracket is
-/// included, but its closing bracket is not.
-pub(crate) fn top_level_indices(code: &[Token<'_>]) -> impl Iterator<Item = usize> {
-    let next = |index: &usize| Some(index + code.get(*index)?.distance_to_sibling());
-    std::iter::successors(Some(0), next).take_while(|index| *index < code.len())
 }
 
 fn is_word_char(letter: char) -> bool {
@@ -247,23 +207,7 @@ fn quoted_length(text: &str, quote: char) -> usize {
     text.len()
 }
 
-/// Returns the text of the last comment in `gap`, which is the text between two tokens. Consecutive
-/// `//` lines form one comment, and only their first non-empty line is returned. A comment that
-/// follows code on the same line is a separate comment.
-fn last_comment(gap: &str) -> &str {
-    if let Some((_, block)) =
-        gap.trim_end().strip_suffix("*/").and_then(|rest| rest.rsplit_once("/*"))
-    {
-        return block.trim_start();
-    }
-    let own_lines = gap.split_once('\n').map(|(_, rest)| rest).filter(|rest| rest.contains('/'));
-    let lines = own_lines.unwrap_or(gap).trim_end().lines().rev();
-    let lines = lines.map_while(|line| line.trim_start().strip_prefix("//")).map(str::trim);
-    lines.filter(|line| !line.is_empty()).last().unwrap_or_default()
-}
-
 struct DeclarationParser<'a> {
-    text: &'a str,
     rest: &'a [Token<'a>],
     file: GoFile,
 }
@@ -283,48 +227,16 @@ impl<'a> DeclarationParser<'a> {
                 let name = self.rest.first().map_or("", |token| token.text);
                 name.clone_into(&mut self.file.package);
             }
-            "func" => self.parse_function(),
+            "func" => {
+                let name = self.rest.first().filter(|token| token.kind == TokenKind::Word);
+                self.file.functions.extend(name.map(|name| name.to_name()));
+            }
             "import" => return self.parse_items(Self::parse_import),
             "const" | "type" | "var" => return self.parse_items(Self::parse_names),
             _ if first.kind == TokenKind::StatementEnd => return,
             _ => {}
         }
         self.skip_statement();
-    }
-
-    fn parse_function(&mut self) {
-        let Some(name) = self.rest.first().filter(|token| token.kind == TokenKind::Word) else {
-            return;
-        };
-        let signature: String = self.rest.iter().skip(1).take(7).map(|token| token.text).collect();
-        let has_prefix = |prefix: &str| {
-            name.text.strip_prefix(prefix).is_some_and(|rest| !rest.starts_with(char::is_lowercase))
-        };
-        let takes_type = |kind: &str| {
-            ['.', '*'].iter().any(|separator| signature.contains(&format!("{separator}{kind})")))
-        };
-        let is_test = (has_prefix("Test") && takes_type("T"))
-            || (has_prefix("Fuzz") && takes_type("F"))
-            || (has_prefix("Example") && signature.starts_with("(){") && self.expects_output());
-        self.file.tests.extend(is_test.then(|| name.text.to_owned()));
-        self.file.functions.push(name.to_name());
-    }
-
-    /// Returns whether the last comment in the current function specifies an expected output, as in
-    /// `// Output: 1`.
-    fn expects_output(&self) -> bool {
-        // The function's name and `()` precede the body.
-        let from_brace = &self.rest[3..];
-        let body = &from_brace[..from_brace[0].distance_to_sibling().min(from_brace.len())];
-        let (mut end, mut last) = (body[0].start, "");
-        for token in body.iter().filter(|token| token.kind != TokenKind::StatementEnd) {
-            if self.text[end..token.start].contains('/') {
-                last = &self.text[end..token.start];
-            }
-            end = token.start + token.text.len();
-        }
-        let comment = last_comment(last).to_lowercase();
-        comment.trim_prefix("unordered ").starts_with("output:")
     }
 
     /// Calls `parse` for each item after `import`, `const`, `type` or `var`. The declaration has
@@ -436,27 +348,8 @@ func TestHelper(n int) {}
         assert_eq!(name_texts(&file.imports), ["sync", "lab/labrpc", "os", "../net"]);
         assert_eq!(name_texts(&file.functions), ["Make", "TestVote2A", "Testing", "TestHelper"]);
         assert_eq!(name_texts(&file.other_declarations), ["one", "two", "four", "all", "Raft"]);
-        assert_eq!(file.tests, ["TestVote2A"]);
         let import = &file.imports[3];
         assert_eq!((&SAMPLE_SOURCE[import.byte_range.clone()], import.line), ("../net", 7));
-    }
-
-    #[test]
-    fn example_function_is_a_test_only_with_a_final_output_comment() {
-        for (body, is_test) in [
-            ("a()\n// Output: 1\n", true),
-            ("a() // output:\n", true),
-            ("a() // adds\n// Unordered output:\n// 1\n// 2\n", true),
-            ("// adds\n\n//\n// Output: 1\nif b { a() }\n", true),
-            ("a()\n/*\nOutput:\n\n1 */\n", true),
-            ("a(\"// Output: 1\")\n", false),
-            ("a()\n// adds\n// Output: 1\n", false),
-            ("// Output: 1\na()\n// adds\n", false),
-        ] {
-            let text =
-                format!("package a\nfunc Example_a() {{\n{body}}}\n// Output: 2\nvar b bool");
-            assert_eq!(GoFile::read(&text).tests.len(), usize::from(is_test), "{body}");
-        }
     }
 
     #[test]
@@ -491,17 +384,5 @@ func TestHelper(n int) {}
         let text = "import \"`é\"";
         let import = &GoFile::read(text).imports[0];
         assert_eq!(text.get(import.byte_range.clone()), Some(&*import.text));
-    }
-
-    #[test]
-    fn example_with_mismatched_brackets_ignores_the_comments_of_later_functions() {
-        let file = GoFile::read("func ExampleA() { )\nfunc ExampleB() {\n// Output: 1\n}");
-        assert_eq!(file.tests, ["ExampleB"]);
-    }
-
-    #[test]
-    fn top_level_indices_skip_closed_and_unclosed_brackets() {
-        let indices: Vec<_> = top_level_indices(&tokenize("a ( [ ] ) ) b { c")).collect();
-        assert_eq!(indices, [0, 1, 5, 6, 7]);
     }
 }

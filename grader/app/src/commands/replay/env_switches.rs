@@ -1,9 +1,9 @@
 //! Passes environment variables such as `VERBOSE=1` from the shell to a Go lab during a replay. No
 //! other command passes them, so they cannot change a grade.
 
+use std::collections::BTreeSet;
 use std::env;
 
-use crate::plan::submission::Source;
 use crate::terminal;
 
 /// The words that are allowed as the value of a forwarded environment variable. Small numbers are
@@ -14,16 +14,21 @@ const ALLOWED_WORDS: [&str; 15] = [
 ];
 const MAX_DIGITS: usize = 3;
 
-/// Returns `NAME=VALUE` for each environment variable that `source` reads and that is set to an
+/// Environment variables that the judge itself sets for a test. It sets `LANG` and `TZ` only in
+/// seeded runs.
+const FIXED_VARIABLES: [&str; 9] =
+    ["HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TMPDIR", "TZ", "USER"];
+
+/// Returns `NAME=VALUE` for each environment variable in `read_variables` that is set to an
 /// allowed value. Warns that these variables may change the run. Also warns about each variable
 /// whose value is not allowed.
-pub(super) fn forwarded_variables(source: &Source) -> Vec<String> {
-    let Source::Go(package) = source else { return Vec::new() };
+pub(super) fn forwarded_variables(read_variables: &[String]) -> Vec<String> {
+    let names: BTreeSet<&str> = read_variables.iter().map(String::as_str).collect();
     let mut forwarded = Vec::new();
-    for name in grader_go::build::variables::read_by(package) {
+    for name in names.into_iter().filter(|name| !FIXED_VARIABLES.contains(name)) {
         let is_valid_name =
             name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
-        match env::var(&name) {
+        match env::var(name) {
             Ok(value) if !is_valid_name || value.is_empty() => {}
             Ok(value) if is_allowed_value(&value) => forwarded.push(format!("{name}={value}")),
             Ok(_) => terminal::warn(&format!(

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use anyhow::Result;
 use confine::walk;
 
 use super::{LabReader, MAX_BYTES, MAX_FILES};
@@ -68,6 +69,18 @@ impl LabReader<'_> {
         );
         files.retain(|_, file| !has_ignore_constraint(&file.text));
         files
+    }
+
+    /// Fails if the submission's own tests are used, and one of the test files cannot be read. The
+    /// tests in that file would be left out, although `go test` may run them.
+    pub(super) fn ensure_tests_are_read(&self) -> Result<()> {
+        let entries = walk::entries(&self.package.folder).filter(|_| self.package.course.is_none());
+        for entry in entries
+            .filter(|entry| is_source(&entry.path) && is_test(&entry.path) && !entry.kind.is_dir())
+        {
+            files::text(&entry.path, MAX_BYTES as u64, Links::Refused)?;
+        }
+        Ok(())
     }
 
     /// Returns the contents of the submitted Go files in a `folder` of the lab, by file name.
