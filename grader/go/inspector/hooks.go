@@ -1,7 +1,7 @@
 //go:build go1.25
 
-// Inserts calls of the hooks in ../runtime/record.go into a lab's functions, so that runs of the lab
-// are recorded.
+// Inserts calls of the hooks in ../runtime/record.go into a lab's functions, so that runs of the
+// lab are recorded.
 //
 //	recorded event              hooked code
 //	a request and its outcome   `Call(method string, args, reply any)`, or the net/rpc client
@@ -16,6 +16,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/types"
@@ -43,8 +44,6 @@ type hook struct {
 	name  string
 	// onEntry and onExit contain Go expressions. The function's results are added to onExit.
 	onEntry, onExit []string
-	// joinsParts is set for the constructor of a Raft that embeds structs with hooks.
-	joinsParts bool
 }
 
 func (r *roles) addHooks() {
@@ -112,7 +111,8 @@ func rpcHook(f *function) hook {
 	if len(message) < 2 && len(results) > 0 && !isBoolOrError(results[0].Type()) {
 		parts = parts[:1]
 	}
-	return hook{kind: ofCall, name: f.Name(), onEntry: []string{method, parts[0]}, onExit: parts[1:]}
+	onEntry := []string{method, parts[0]}
+	return hook{kind: ofCall, name: f.Name(), onEntry: onEntry, onExit: parts[1:]}
 }
 
 // managesNetwork reports whether the method creates, connects, enables or disables an endpoint, or
@@ -143,7 +143,7 @@ func (r *roles) constructorHook(f *function, onEntry []string) hook {
 		return found
 	}
 	for _, parameter := range f.parameters() {
-		found.name += " " + strings.Replace(expression("", parameter), "nil", "_", 1)
+		found.name += " " + cmp.Or(parameter.Name(), "_")
 	}
 	created := r.createdTypes(f)
 	for name, role := range r.classes {
@@ -151,7 +151,6 @@ func (r *roles) constructorHook(f *function, onEntry []string) hook {
 		isDelegated := role == raft && f.isRaftConstructor()
 		if name.Pkg() == f.Pkg() && (created[name] || isDelegated) {
 			found.kind, found.class = ofConstructor, max(role, found.class)
-			found.joinsParts = found.joinsParts || r.composedRafts[name]
 		}
 	}
 	return found
@@ -182,11 +181,11 @@ func (h hook) insertInto(f *function) {
 	if f.receiverType() != nil {
 		receiver = expression("", f.Signature().Recv())
 	}
-	arguments := append([]string{fmt.Sprintf("%q, %d, %q", h.kind, h.class, h.name)}, receiver)
+	arguments := []string{fmt.Sprintf("%q, %d, %q", h.kind, h.class, h.name), receiver}
 	f.file.prepend(f.syntax.Body, "defer graderHooks.GraderEnter(%s).Leave(%s)",
 		strings.Join(append(arguments, h.onEntry...), ", "),
 		strings.Join(append(h.onExit, results...), ", "))
-	if h.joinsParts {
+	if h.class == raft && f.isRaftConstructor() {
 		f.file.prepend(f.syntax.Body, "defer graderHooks.GraderJoinParts(%s)", results[0])
 	}
 	f.file.addImport("graderHooks", "runtime")

@@ -81,7 +81,7 @@ func (l *lab) reusesTimers() bool {
 			}
 			if l.Types[call.Fun].IsBuiltin() && len(call.Args) == 1 {
 				argument := l.TypeOf(call.Args[0])
-				reusesTimer = reusesTimer || argument != nil && argument.String() == "<-chan time.Time"
+				reusesTimer = reusesTimer || fmt.Sprint(argument) == "<-chan time.Time"
 			}
 		}
 	}

@@ -6,12 +6,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/scanner"
 	"go/token"
 	"go/types"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -31,10 +33,7 @@ func (l *lab) instrumentLoops() {
 		// A label must directly precede its loop, so calls are inserted before the label.
 		starts := map[ast.Stmt]token.Pos{}
 		for statement := range nodes[ast.Stmt](source.File) {
-			start := statement.Pos()
-			if labelStart, isLabeled := starts[statement]; isLabeled {
-				start = labelStart
-			}
+			start := cmp.Or(starts[statement], statement.Pos())
 			switch statement := statement.(type) {
 			case *ast.LabeledStmt:
 				starts[statement.Stmt] = start
@@ -49,7 +48,7 @@ func (l *lab) instrumentLoops() {
 					markFixedWork(source, start, statement.Body)
 				}
 			case *ast.ForStmt:
-				idle.instrumentFor(source, statement, start, isTester)
+				idle.instrument(source, statement, start, isTester)
 			}
 		}
 		if len(source.edits) > editCount {
@@ -58,7 +57,7 @@ func (l *lab) instrumentLoops() {
 	}
 }
 
-func (a idleAnalysis) instrumentFor(source *file, loop *ast.ForStmt, start token.Pos, isTester bool) {
+func (a idleAnalysis) instrument(source *file, loop *ast.ForStmt, start token.Pos, isTester bool) {
 	source.prepend(loop.Body, countCall)
 	usesTime := a.usesTime(loop.Init) || a.usesTime(loop.Cond) || a.usesTime(loop.Post)
 	isPaced := usesTime || !hasOrderComparison(loop.Cond)
@@ -96,16 +95,12 @@ func markFixedWork(source *file, start token.Pos, body *ast.BlockStmt) {
 
 // hasOrderComparison reports whether a loop condition has a bound, such as `i < n`.
 func hasOrderComparison(condition ast.Expr) bool {
-	switch condition := ast.Unparen(condition).(type) {
-	case *ast.BinaryExpr:
-		switch condition.Op {
-		case token.LSS, token.LEQ, token.GTR, token.GEQ:
-			return true
-		case token.LAND, token.LOR:
-			return hasOrderComparison(condition.X) || hasOrderComparison(condition.Y)
-		}
+	operation, ok := ast.Unparen(condition).(*ast.BinaryExpr)
+	if ok && (operation.Op == token.LAND || operation.Op == token.LOR) {
+		return hasOrderComparison(operation.X) || hasOrderComparison(operation.Y)
 	}
-	return false
+	comparisons := []token.Token{token.LSS, token.LEQ, token.GTR, token.GEQ}
+	return ok && slices.Contains(comparisons, operation.Op)
 }
 
 // usesTime reports whether a part of a loop header uses the package time. The arguments of calls do

@@ -28,8 +28,6 @@ type typeSet map[*types.TypeName]bool
 type roles struct {
 	*lab
 	classes map[*types.TypeName]class
-	// composedRafts contains the Rafts whose methods partly belong to embedded structs.
-	composedRafts typeSet
 	// rpcCalls contains the network's functions that send a request. endpoints contains their
 	// receivers, such as ClientEnd, and networks contains the types that create endpoints.
 	rpcCalls            map[*function]bool
@@ -41,7 +39,7 @@ type roles struct {
 
 func (l *lab) findRoles() *roles {
 	r := &roles{
-		lab: l, classes: map[*types.TypeName]class{}, composedRafts: typeSet{},
+		lab: l, classes: map[*types.TypeName]class{},
 		rpcCalls: map[*function]bool{}, endpoints: typeSet{}, networks: typeSet{},
 		storages: typeSet{}, testerPackages: map[string]bool{},
 	}
@@ -59,8 +57,10 @@ func (l *lab) findRoles() *roles {
 		if method.isStorageWrite() {
 			r.storages[receiver] = true
 		}
-		isInfrastructure := r.endpoints[receiver] || r.networks[receiver] || r.isTester(method)
-		if role, ok := r.impliedClass(method); ok && receiver != nil && !isInfrastructure {
+		if receiver == nil || r.endpoints[receiver] || r.networks[receiver] || r.isTester(method) {
+			continue
+		}
+		if role, ok := r.impliedClass(method); ok {
 			r.classes[receiver] = max(role, r.classes[receiver])
 		}
 	}
@@ -144,8 +144,6 @@ func (r *roles) impliedClass(method *function) (class, bool) {
 		return raft, true
 	case method.isHandler():
 		return server, true
-	case method.receiverType() == nil:
-		return client, false
 	}
 	// The clerk of a sharded service may leave all RPCs to the clerks of the replica groups.
 	isClerk := method.isKeyLookup() && method.receiverType().Name() == "Clerk"
@@ -209,7 +207,7 @@ func (r *roles) addRaft(name *types.TypeName) {
 		!hasVotes && !slices.ContainsFunc(methods, (*function).startsAgreement) {
 		return
 	}
-	// Only the Raft calls the objects in its named fields, even if their methods look like handlers.
+	// Only the Raft calls the objects in its named fields, so these objects are no servers.
 	for _, field := range fields(name) {
 		if !field.Embedded() {
 			delete(r.classes, typeName(field.Type()))
@@ -219,8 +217,8 @@ func (r *roles) addRaft(name *types.TypeName) {
 	for _, method := range methods {
 		isObserved := method.isHandler() || method.startsAgreement() ||
 			slices.Contains([]string{"GetState", "Kill", "Snapshot", "Stop"}, method.Name())
-		if part := method.receiverType(); isObserved && part != nil && part != name {
-			r.classes[part], r.composedRafts[name] = raft, true
+		if part := method.receiverType(); isObserved && part != nil {
+			r.classes[part] = raft
 		}
 	}
 }

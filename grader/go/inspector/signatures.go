@@ -28,10 +28,6 @@ func isBasic(kind types.BasicKind) typeTest {
 
 var isBool, isInt, isString = isBasic(types.Bool), isBasic(types.Int), isBasic(types.String)
 
-func isAnyType(types.Type) bool {
-	return true
-}
-
 func isEmptyInterface(t types.Type) bool {
 	methods, ok := t.Underlying().(*types.Interface)
 	return ok && methods.Empty()

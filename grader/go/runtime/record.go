@@ -68,8 +68,8 @@ var embedded struct {
 	count   int
 }
 
-// GraderJoinParts is deferred in the constructor of a Raft that has methods of embedded structs.
-// Calls of these methods are then recorded as calls of the Raft.
+// GraderJoinParts is deferred in the constructor of a Raft. Calls of the methods of the Raft's
+// embedded structs are then recorded as calls of the Raft.
 //
 //go:noinline
 func GraderJoinParts(result any) {
@@ -97,7 +97,8 @@ func joinParts(t *abi.Type, at unsafe.Pointer, whole uintptr, depth int) {
 // wholeRaft returns the address of the Raft that embeds an object, or else the object's address.
 // The newest entry counts, because addresses are reused.
 func wholeRaft(object uintptr) uintptr {
-	for index := embedded.count - 1; index >= max(embedded.count-len(embedded.entries), 0); index-- {
+	oldest := max(embedded.count-len(embedded.entries), 0)
+	for index := embedded.count - 1; index >= oldest; index-- {
 		if entry := embedded.entries[index%len(embedded.entries)]; entry.part == object {
 			return entry.whole
 		}

@@ -57,8 +57,9 @@ const MAX_LATER_DETAILS: usize = 3;
 const TEST_PASSES_DETAIL: &str =
     "the course's test passed, but `grader`'s own checks found this violation";
 const REAL_CLOCK_REASON: &str = "`grader` does not record runs on the real clock";
-const NO_HANDLER_REASON: &str =
-    "`grader` found no RPC handler like `RequestVote(args, *reply)` in the Raft code";
+const NO_HANDLER_REASON: &str = "`grader` found no Raft in the code. A Raft needs an RPC handler \
+    like `RequestVote(args, *reply)`. If no handler's name contains `vote`, the Raft also needs \
+    `Start` and `Make` as in MIT's lab";
 const NO_PEERS_REASON: &str = "`grader` can check a Raft only if its constructor takes the peers \
     and the server's ID, like `Make(peers []*ClientEnd, me int, …)`. A Raft that uses `net/rpc` \
     cannot be checked";

@@ -37,6 +37,7 @@ mod programs;
 mod race;
 mod second_opinion;
 mod seeds;
+mod sources;
 mod stalls;
 mod traces;
 mod unchecked;
@@ -643,16 +644,17 @@ fn run_explains_how_to_install_go_when_go_is_missing() {
     assert!(stderr.contains("grader go install"), "{stderr}");
 }
 
-/// Runs the unit tests of `grader/go/judge`, the part of the harness that is written in Go.
+/// Runs the unit tests of the judge and the inspector, which are written in Go.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
-fn unit_tests_of_the_go_harness_pass() {
+fn unit_tests_of_the_judge_and_the_inspector_pass() {
     // Creating the test folder fills the build cache with Go's standard library.
     dir_with_go_course();
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("go/judge");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("go");
     let mut test = process::Command::new("go");
-    test.args(["test", "-trimpath", "."]).current_dir(folder).env("GO111MODULE", "off");
+    test.args(["test", "-trimpath", "./judge", "./inspector"]).current_dir(folder);
+    test.env("GO111MODULE", "off").env("GOROOT", install::go_env("GOROOT"));
     test.env("GOCACHE", target_dir().join("grader/go/build")).env("CGO_ENABLED", "0");
     test.env("GOFLAGS", "-gcflags=all=-dwarf=false");
     Command::from_std(test).assert().success();

@@ -1,4 +1,4 @@
-//! Compares the grader's list of tests with the list that `go test` has compiled into a test binary.
+//! Compares the grader's list of tests with the tests that `go test` has compiled.
 
 use std::collections::BTreeSet;
 use std::fs;

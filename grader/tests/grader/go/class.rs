@@ -176,7 +176,8 @@ fn class_command_flags_a_raft_with_unrecognized_rpcs_for_review() {
     add_correct_submission(&dir, "bob");
     for file in files(&dir.path("class/bob/raft")) {
         let file = format!("class/bob/raft/{file}");
-        dir.write(&file, &read(&dir.path(&file)).replace("RequestVote", "Ballot"));
+        let text = read(&dir.path(&file)).replace("RequestVote", "Ballot");
+        dir.write(&file, &text.replace("Start(command any)", "Start(command int)"));
     }
     let summary_with = |violations: &str, exit_code: i32| {
         let _ = fs::remove_dir_all(dir.path("class-grades"));
@@ -187,6 +188,6 @@ fn class_command_flags_a_raft_with_unrecognized_rpcs_for_review() {
     assert_contains_all(&summary_with("warn", PASSED), &["\nann||graded|1|", "\nbob||graded|1|"]);
     assert_contains_all(
         &summary_with("fail", CLASS_UNFINISHED),
-        &["\nann||graded|1|", "\nbob||review|1|", "found no RPC handler"],
+        &["\nann||graded|1|", "\nbob||review|1|", "found no Raft in the code"],
     );
 }

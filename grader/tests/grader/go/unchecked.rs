@@ -74,7 +74,7 @@ fn run_prints_one_note_if_raft_properties_cannot_be_checked() {
     for (file, text) in [("node.go", UNSUPPORTED_RAFT), ("node_test.go", TESTS_SOURCE)] {
         dir.write(&format!("lab/other/{file}"), &text.replace("RequestVote", "Ask"));
     }
-    assert_note("", "2 tests", "`grader` found no RPC handler");
+    assert_note("", "2 tests", "`grader` found no Raft in the code");
     dir.write("grader.toml", "[go]\nclock = 'synctest'");
     assert_note("helper", "1 test", "Remove `clock = \"synctest\"` from [go]");
     dir.write("grader.toml", "[go]\nclock = 'synctest'\nviolations = 'ignore'");

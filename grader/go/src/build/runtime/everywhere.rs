@@ -44,7 +44,7 @@ fn compile(toolchain: &Toolchain, arch: &str) -> anyhow::Result<()> {
     let mut go = Command::new(toolchain.program());
     go.arg("build").args(runtime.build_arguments(toolchain, stage, stage)?);
     go.args(patched_packages)
-        .arg(".")
+        .args([".", "./inspector"])
         .current_dir(stage.join(SOURCES_FOLDER).join(HARNESS_PACKAGE));
     go.envs(library::VARIABLES).envs([("GOARCH", arch), ("CGO_ENABLED", "0")]);
     // The other tests have already compiled the default combination. Disable optimization for all
