@@ -56,7 +56,7 @@ const RULES: &[(&str, Rule)] = &[
             || trace.sent_by(claim.server()).any(|(_, sent)| sent.term == claim.get("term"))
             || trace.accepted_by(claim.server()).any(|entry| entry.term == claim.get("term"))
     }),
-    ("server {server} sends an AppendEntries as the leader of term {term}", |claim, trace| {
+    ("server {server} sends a request as the leader of term {term}", |claim, trace| {
         trace.sent_by(claim.server()).any(|(_, sent)| sent.term == claim.get("term"))
     }),
     (

@@ -24,13 +24,12 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use protocol::Failure;
 use protocol::cluster::Incarnation;
+use protocol::{Failure, Warning};
 use raft_checkers::{AppliedLog, Checkers, Property, ServerId, Situations, Violation, Watched};
 
 use self::applies::SkipPermission;
 use self::calls::{InFlightRequest, PendingCall};
-use self::message::Message;
 use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
 use crate::claim::LeaderClaim;
 use crate::connectivity::{Connectivity, TEARDOWN_NS};
@@ -86,6 +85,8 @@ pub(crate) struct Group {
     servers: Vec<ServerState>,
     connectivity: Connectivity,
     method_names: MethodNames,
+    /// The warnings about deviations from Figure 2 of the Raft paper.
+    pub(crate) warnings: Vec<Warning>,
     /// The requests whose calls have not returned yet, keyed by receiver and request hash.
     in_flight: HashMap<(ServerId, u64), InFlightRequest>,
     /// The senders of requests whose calls have returned. The network may still deliver these
@@ -161,6 +162,7 @@ impl Group {
             servers: vec![ServerState::default(); servers],
             connectivity: Connectivity::new(servers),
             method_names: MethodNames::default(),
+            warnings: Vec::new(),
             in_flight: HashMap::new(),
             past_senders: Senders::default(),
             crashed_senders: Senders::default(),
@@ -236,8 +238,13 @@ impl Group {
             RecordKind::Receive => self.on_apply(record, raft.incarnation),
             _ => Ok(()),
         };
-        let describe =
-            || describe_record(record, raft.incarnation.server, finished_message.as_deref());
+        let method = finished_message.as_ref().map(|message| &*message.original_name);
+        let method = || method.unwrap_or_else(|| record.request().0);
+        let describe = || describe_record(record, raft.incarnation.server, method());
+        for mut warning in self.checkers.take_warnings() {
+            warning.message = self.method_names.substitute(&warning.message, Some(method()));
+            self.warnings.push(warning);
+        }
         for (stopped_at, is_stopped) in
             self.stopped_at.iter_mut().zip(self.checkers.stopped_checks())
         {
@@ -247,7 +254,7 @@ impl Group {
         }
         let reason = match (result.err()?, &self.tainted_at) {
             (StopReason::Violated(violation), None) => {
-                return Some(self.checkers.failure(&violation));
+                return Some(self.failure(&violation, Some(method())));
             }
             (StopReason::Violated(_), Some(description)) => {
                 format!("{DELIVERED_AFTER_CRASH} ({description})")
@@ -258,6 +265,18 @@ impl Group {
         (self.in_flight, self.past_senders, self.pending) = Default::default();
         self.charge = self.budget.charge(self.memory_bytes());
         None
+    }
+
+    /// Converts `violation` to a failure that uses the submission's names for its RPCs. `method` is
+    /// the method of the request or reply that revealed the violation.
+    fn failure(&self, violation: &Violation, method: Option<&str>) -> Failure {
+        let (failure, names) = (self.checkers.failure(violation), &self.method_names);
+        Failure {
+            message: names.substitute(&failure.message, method),
+            details: failure.details.iter().map(|line| names.substitute(line, None)).collect(),
+            hint: failure.hint.map(|hint| Box::new(names.substitute_in_hint(&hint))),
+            ..failure
+        }
     }
 
     /// Adds this cluster's statistics to `played`. `grader explore` uses the statistics to guide
@@ -283,11 +302,6 @@ impl Group {
             + self.connectivity.memory_bytes()
             + BYTES_PER_APPLIED_ENTRY * applied
             + BYTES_PER_CALL * calls
-    }
-
-    /// Returns and clears the warnings about deviations from Figure 2 of the Raft paper.
-    pub(crate) fn take_warnings(&mut self) -> Vec<protocol::Warning> {
-        self.checkers.take_warnings()
     }
 
     /// Returns the reason why the checkers could no longer follow this cluster. Returns `None` if
@@ -316,11 +330,7 @@ impl Group {
             let hidden = watched.hidden.take().map(|reason| {
                 let is_about_entries = self.checkers.hidden_votes() != Some(&reason);
                 let description = self.stopped_at[usize::from(is_about_entries)].as_deref();
-                format!(
-                    "{} ({})",
-                    self.method_names.substitute(&reason),
-                    description.unwrap_or("since the start of the run")
-                )
+                format!("{reason} ({})", description.unwrap_or("since the start of the run"))
             });
             watched.hidden = hidden
                 .or(unobservable.clone())
@@ -333,11 +343,9 @@ impl Group {
 }
 
 /// Describes a record of `server` for the user, for example "server 2 receives AppendEntries at
-/// 3.210 s". If the record completes a call or a handler, `finished` is the request of that call or
-/// handler.
-fn describe_record(record: &Record<'_>, server: ServerId, finished: Option<&Message>) -> String {
-    let method =
-        strip_service(finished.map_or(record.request().0, |message| &message.original_name));
+/// 3.210 s". `method` is the RPC method of the record's request or reply.
+fn describe_record(record: &Record<'_>, server: ServerId, method: &str) -> String {
+    let method = strip_service(method);
     let action = match record.kind {
         RecordKind::Begin(Hook::Call) => format!("sends {method:.100}"),
         RecordKind::Begin(Hook::Handler) => format!("receives {method:.100}"),

@@ -171,7 +171,7 @@ impl Groups {
 
     /// Combines the results of all clusters. `is_complete` specifies whether the recording could be
     /// read to its end.
-    pub(crate) fn into_review(mut self, is_complete: bool) -> Review {
+    pub(crate) fn into_review(self, is_complete: bool) -> Review {
         let mut watched = Vec::<Watched>::new();
         for (index, cluster_result) in
             self.clusters.iter().flat_map(|group| group.property_checks().into_iter().enumerate())
@@ -207,11 +207,11 @@ impl Groups {
         }
         // Omit the warnings if there is a violation, because the violation's message already
         // mentions the problems that preceded it.
-        let mut warnings_by_group = self.clusters.iter_mut().map(Group::take_warnings);
+        let mut warnings_by_group = self.clusters.iter().map(|group| &group.warnings);
         let first = warnings_by_group
             .find(|warnings| !warnings.is_empty())
             .filter(|_| self.violation.is_none());
-        let warnings = first.unwrap_or_default();
+        let warnings = first.cloned().unwrap_or_default();
         let has_only_strangers = self.has_raft_handlers && self.clusters.is_empty();
         let largest_log = self.log_sizes.explain_largest(&self.clusters).filter(|_| is_complete);
         let is_observed = is_complete && !self.is_truncated && self.violation.is_none();

@@ -54,12 +54,9 @@ impl Stalls {
                     if self.has_several_groups { format!(" in {name}") } else { String::new() };
                 let prefix =
                     format!("no progress{group} since {:.2} s: ", stall.since.as_secs_f64());
-                let line = prefix.clone() + &method_names.substitute(&stall.cause.to_string());
-                let facts = prefix + &method_names.substitute(&stall.cause.facts);
-                Some(Diagnosis {
-                    headline: Explanation { facts, ..stall.cause },
-                    lines: vec![line],
-                })
+                let facts = prefix + &method_names.substitute(&stall.cause.facts, None);
+                let hint = stall.cause.hint.map(|hint| method_names.substitute_in_hint(&hint));
+                Some(Diagnosis::new(Explanation { facts, hint }, []))
             },
         )
     }

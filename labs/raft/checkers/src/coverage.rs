@@ -56,8 +56,8 @@ impl Coverage {
     }
 
     /// Disables the checks that depend on `method`, because one of its messages cannot be parsed.
-    /// `part` specifies which message, such as "reply to".
-    pub(crate) fn record_unreadable(&mut self, method: &str, part: &str, reason: &str) {
+    /// `message` specifies which message, such as "reply to Raft.RequestVote".
+    pub(crate) fn record_unreadable(&mut self, method: &str, message: &str, reason: &str) {
         let hidden_reason = if method == REQUEST_VOTE {
             &mut self.hidden_votes_reason
         } else {
@@ -69,15 +69,14 @@ impl Coverage {
             ". Include all the fields that the lab's API defines for this message. You may add \
              your own fields"
         };
-        hidden_reason.get_or_insert_with(|| format!("a {part} {method} {reason}{remedy}"));
+        hidden_reason.get_or_insert_with(|| format!("a {message} {reason}{remedy}"));
     }
 
     pub(crate) fn record_wrong_candidate_id(&mut self) {
         self.hidden_votes_reason.get_or_insert_with(|| {
-            format!(
-                "the candidate ID in a {REQUEST_VOTE} request is not the ID of the sender. Number \
-                 the servers from 0"
-            )
+            "the candidate ID in a vote request is not the ID of the sender. Number the servers \
+             from 0"
+                .to_owned()
         });
     }
 
@@ -98,11 +97,10 @@ impl Coverage {
     /// assigned wrong indices to the entries of a custom AppendEntries request.
     pub(crate) fn record_misread_entries(&mut self) {
         self.hidden_entries_reason.get_or_insert_with(|| {
-            format!(
-                "the entries in {APPEND_ENTRIES} requests do not match the indices that the leader \
-                 returned for their commands. The checkers expect the entries of a request to be \
-                 in order, and to start directly after the previous log index"
-            )
+            "the entries in a leader's requests do not match the indices that the leader returned \
+             for their commands. The checkers expect the entries of a request to be in order, and \
+             to start directly after the previous log index"
+                .to_owned()
         });
     }
 

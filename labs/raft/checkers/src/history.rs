@@ -34,7 +34,8 @@ pub(crate) enum EventKind {
     BecomesLeader {
         term: Term,
     },
-    /// The server sends an AppendEntries. This is recorded only if another server leads `term`.
+    /// The server sends entries, a heartbeat or a snapshot. This is recorded only if another server
+    /// leads `term`.
     SendsAppend {
         term: Term,
     },
@@ -227,7 +228,7 @@ impl fmt::Display for Event {
             }
             EventKind::BecomesLeader { term } => write!(f, "becomes the leader of term {term}"),
             EventKind::SendsAppend { term } => {
-                write!(f, "sends an AppendEntries as the leader of term {term}")
+                write!(f, "sends a request as the leader of term {term}")
             }
             EventKind::AcceptsCommand { term, index } => {
                 write!(f, "accepts a command at index {index} as the leader of term {term}")

@@ -98,8 +98,8 @@ impl Checkers {
         positions.into_iter().filter(|position| position.term < term).try_for_each(|position| {
             self.check_entry_origin(server, position, || {
                 format!(
-                    "sent an AppendEntries as the leader of term {term} that refers to the entry \
-                     at {position}"
+                    "sent a request as the leader of term {term} that refers to the entry at \
+                     {position}"
                 )
             })
             .map_err(|violation| match position.term {

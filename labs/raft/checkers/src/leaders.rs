@@ -173,18 +173,23 @@ impl Checkers {
             return self
                 .fail_or_warn(Violation::new(ElectionSafety, message).servers([server]), false);
         }
-        self.check_leader_term(server, term)?;
+        self.check_leader_term(server, term, "AppendEntries")?;
         self.check_leader_claims(server, append)
     }
 
-    /// Checks that `server` may send a request as the leader of `term`.
-    pub(crate) fn check_leader_term(&mut self, server: ServerId, term: Term) -> SafetyResult {
+    /// Checks that `server` may send a request of `method` as the leader of `term`.
+    pub(crate) fn check_leader_term(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        method: &str,
+    ) -> SafetyResult {
         let claim = self.check_request_term(server, term).and_then(|()| {
             self.record_acting_leader(server, term, EventKind::SendsAppend { term })
         });
         claim.map_err(|violation| match self.describe_actual_term(server, term) {
             Some(actual) => {
-                let message = format!("{actual}, but sent an AppendEntries with term {term}");
+                let message = format!("{actual}, but sent an {method} with term {term}");
                 let advice = "the loop that sends heartbeats, which must check the role and read \
                               the term under one lock";
                 let hint = Part::SendingEntries.advise(advice).or_at([Part::ChangingTerms]);

@@ -83,7 +83,7 @@ impl Checkers {
                 self.record_sent_append(to, append);
             }
             Request::Install(install) => {
-                self.check_leader_term(from.server, install.term)?;
+                self.check_leader_term(from.server, install.term, "InstallSnapshot")?;
                 self.check_sent_snapshot(from.server, to, *install)?;
             }
             Request::PreVote => self.has_seen_pre_vote = true,
@@ -93,10 +93,10 @@ impl Checkers {
     }
 
     /// Disables the checks that depend on `method`, because one of its messages cannot be parsed.
-    /// `part` specifies which message, such as "reply to".
+    /// `message` specifies which message, such as "reply to Raft.RequestVote".
     #[cold]
-    pub fn unreadable(&mut self, method: &str, part: &str, reason: impl Display) {
-        self.coverage.record_unreadable(method, part, &reason.to_string());
+    pub fn unreadable(&mut self, method: &str, message: &str, reason: impl Display) {
+        self.coverage.record_unreadable(method, message, &reason.to_string());
     }
 
     /// Records that `to` receives a message of `method` from `from`. `unread` is the part of the

@@ -24,7 +24,8 @@ const REPLY: &[Meaning] = &[(REPLIES, "has ${other}'s log"), (REPLIES, "from ${o
 
 /// Regular expressions for the phrases, each with its meanings in order of preference. `{name}`
 /// matches a number. The event belongs to `{server}`, or else to the first server in the line. If
-/// two phrases start at the same place, the earlier row wins.
+/// two phrases start at the same place, the earlier row wins. `an? \w+` matches the name of an RPC
+/// method, which a Raft in Go may choose.
 const PHRASES: &[(&str, &[Meaning])] = &[
     ("server {server} (crashes|crashed)", &[(&[Kind::Driven], "crash ${server}")]),
     (
@@ -47,7 +48,7 @@ const PHRASES: &[(&str, &[Meaning])] = &[
     ("server {server} (becomes|became|is|was) the leader of term {term}", VICTORY),
     ("server {server} won the election for term {term}", VICTORY),
     ("servers {server} and {other} both claim to be the leader of term {term}", VICTORY),
-    ("server {server} sends (an AppendEntries|heartbeats)", &[(REQUESTS, "")]),
+    ("server {server} sends (a request|an AppendEntries|heartbeats)", &[(REQUESTS, "")]),
     (
         "server {server} accept(s a command|ed command .{1,80}?) at index {index}",
         &[(&[Kind::Command], "accepts ${index}")],
@@ -66,13 +67,13 @@ const PHRASES: &[(&str, &[Meaning])] = &[
         "server {server} (has received the entries|receives a snapshot) up to index {index}",
         &[(REPLIES, "'s log to ${index}"), (REPLIES, "'s snapshot")],
     ),
-    ("server {server} accepted an AppendEntries .{1,60}? from server {other}", REPLY),
+    ("server {server} accepted an? \\w+ .{1,60}? from server {other}", REPLY),
     (
-        "server {server} reject(s|ed) an AppendEntries (.{1,60}? )?from server {other}",
+        "server {server} reject(s|ed) an? \\w+ (.{1,90}? )?from server {other}",
         &[(&[Kind::Refuse], "refuses ${other}")],
     ),
     (
-        "server {server} sent server {other} an InstallSnapshot",
+        "server {server} sent server {other} an? \\w+",
         &[(REQUESTS, "→ ${other}: snapshot"), (REQUESTS, ": ${other}): snapshot")],
     ),
     (

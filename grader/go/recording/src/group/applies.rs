@@ -101,7 +101,7 @@ impl Group {
         let violation = Violation::new(property, String::new())
             .index(parse_json(note.field(2)).unwrap_or(0))
             .servers(server);
-        let hint = self.checkers.narrow(hint, &violation);
-        Some(Failure { message: text.into(), ..self.checkers.failure(&violation) }.with_hint(hint))
+        let hint = self.method_names.substitute_in_hint(&self.checkers.narrow(hint, &violation));
+        Some(Failure { message: text.into(), ..self.failure(&violation, None) }.with_hint(hint))
     }
 }

@@ -102,7 +102,7 @@ impl Group {
         self.in_flight.entry((to, hash)).or_insert_with(new_request).senders.push(from.server);
         self.pending.insert(record.call_id, PendingCall::Call(to, hash));
         if let Unread::Unreadable(reason) = &message.unread {
-            self.checkers.unreadable(&message.method, "request of", reason);
+            self.checkers.unreadable(&message.method, &format!("request of {method}"), reason);
         }
         if let Some(problem) = &message.invalid_value {
             let text = format!(
@@ -155,7 +155,7 @@ impl Group {
         if is_after_crash {
             if self.unsaved_senders.senders_of((receiver.server, hash)).next().is_some() {
                 self.tainted_at
-                    .get_or_insert_with(|| describe_record(record, receiver.server, None));
+                    .get_or_insert_with(|| describe_record(record, receiver.server, method));
             }
             check_log_length(&message.request())?;
             self.checkers.sent_after_crash(senders[0], &message.request())?;
@@ -164,7 +164,12 @@ impl Group {
             if self.checkers.lives(receiver) {
                 self.connectivity.record_arrival(from, receiver.server, record.ns);
             }
-            self.checkers.unread_comes(from, receiver.server, &message.method, &message.unread);
+            self.checkers.unread_comes(
+                from,
+                receiver.server,
+                &message.original_name,
+                &message.unread,
+            );
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
             let skip = &mut self.servers[receiver.server].skip;
@@ -247,7 +252,8 @@ impl Group {
             self.checkers.opaque_request_ends(receiver.server);
         }
         if let Unread::Unreadable(reason) = &unread {
-            self.checkers.unreadable(&message.method, "reply to", reason);
+            let description = format!("reply to {}", message.original_name);
+            self.checkers.unreadable(&message.method, &description, reason);
         }
         // Ignore the content of an `InstallSnapshot` reply, because some courses let the service
         // install the snapshot after the handler has replied.
@@ -285,7 +291,7 @@ impl Group {
         }
         if !is_answered {
             self.tainted_at
-                .get_or_insert_with(|| describe_record(record, to.server, Some(&message)));
+                .get_or_insert_with(|| describe_record(record, to.server, &message.original_name));
         }
         let request = PendingRequest::from(&*message.request());
         let (reply, mut unread) =
@@ -296,7 +302,7 @@ impl Group {
         if message.parsed.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
             unread = Unread::Fields;
         }
-        self.checkers.unread_comes(from, to.server, &message.method, &unread);
+        self.checkers.unread_comes(from, to.server, &message.original_name, &unread);
         self.checkers.returned(to, from, &request, &reply);
         if let Some(situations) = &mut self.situations {
             situations.returned(to.server, from, &request, &reply);

@@ -105,6 +105,67 @@ fn messages_from_a_crashed_leader_do_not_cause_a_false_violation() {
     }
 }
 
+/// Returns a cluster whose leader, server 0, has called both `Heartbeat` and `Replicate`.
+fn cluster_with_two_append_methods() -> RecordingBuilder {
+    let mut tape = cluster_tape();
+    tape.vote((100, 110), 0);
+    for method in ["Heartbeat", "Replicate"] {
+        tape.call((100, 110), method, heartbeat(1), json!({"Term": 1, "Success": true}));
+    }
+    tape
+}
+
+fn heartbeat(term: u64) -> Value {
+    json!({"Term": term, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": [], "LeaderCommit": 0})
+}
+
+#[test]
+fn violation_names_the_method_that_was_sent() {
+    for method in ["Heartbeat", "Replicate"] {
+        let mut tape = cluster_with_two_append_methods();
+        tape.call((100, 110), method, heartbeat(2), json!({"Term": 2, "Success": true}));
+        tape.assert_violation(&format!("but sent a {method} with term 2"));
+    }
+}
+
+#[test]
+fn violation_names_the_method_of_a_snapshot_request() {
+    let mut tape = cluster_with_two_append_methods();
+    let request = json!({"Term": 2, "LastIncludedIndex": 1, "LastIncludedTerm": 1});
+    tape.call((100, 110), "OfferSnapshot", request, json!({"Term": 2}));
+    tape.assert_violation("but sent an OfferSnapshot with term 2");
+}
+
+#[test]
+fn warning_names_the_method_that_was_sent() {
+    let mut tape = cluster_with_two_append_methods();
+    let ballot = json!({"Term": 2, "LastLogIdx": 0, "LastLogTerm": 0});
+    tape.call((120, 110), "HandleVote", ballot, json!({"Term": 2, "IsGranted": true}));
+    tape.call((100, 110), "Replicate", heartbeat(1), json!({"Term": 2, "Success": true}));
+    assert!(tape.warnings().contains("accepted a Replicate for the old"), "{}", tape.warnings());
+}
+
+#[test]
+fn hint_names_every_handler_that_stores_entries() {
+    let mut tape = cluster_with_two_append_methods();
+    let ballot = json!({"Term": 2, "LastLogIdx": 0, "LastLogTerm": 0});
+    tape.call((120, 110), "HandleVote", ballot, json!({"Term": 2, "IsGranted": true}));
+    tape.start_command("a", 1, 1);
+    let mut request = heartbeat(1);
+    request["Entries"] = json!([{"Term": 1, "Command": "a"}]);
+    tape.call((100, 110), "Replicate", request, json!({"Term": 2, "Success": true}));
+    let text = tape.findings().violation.expect("an old term is accepted").full_message();
+    assert!(text.contains("the Heartbeat or Replicate handler"), "{text}");
+}
+
+#[test]
+fn reason_names_the_method_whose_request_is_unreadable() {
+    let mut tape = cluster_with_two_append_methods();
+    tape.call((100, 110), "Replicate", json!({"Entries": []}), json!({"Term": 1}));
+    let reasons = tape.unobserved_reasons().concat();
+    assert!(reasons.contains("Raft.Replicate") && !reasons.contains("Heartbeat"), "{reasons}");
+}
+
 #[test]
 fn checker_supports_a_raft_whose_first_term_is_zero() {
     for empty_log_term in [0, -1] {

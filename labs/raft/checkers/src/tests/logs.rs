@@ -201,7 +201,7 @@ fn checker_reports_a_server_that_uses_an_entry_that_was_never_received() {
     assert_violation(
         cluster.0.check_sent_append(2, &passed_on),
         NothingButMessages,
-        "sent an AppendEntries as the leader of term 2 that refers to the entry at index 1 of term \
+        "sent a request as the leader of term 2 that refers to the entry at index 1 of term \
          1",
     );
 }

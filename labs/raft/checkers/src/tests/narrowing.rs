@@ -104,7 +104,7 @@ fn candidate_that_wins_its_own_term_too_early_is_blamed_only_for_counting() {
 fn leader_that_keeps_leading_in_a_later_term_is_blamed_first_for_not_stepping_down() {
     let mut cluster = replicated_cluster();
     cluster.request_votes(1, 2, position(2, 1)).unwrap();
-    let verdict = cluster.0.check_leader_term(0, 2);
+    let verdict = cluster.0.check_leader_term(0, 2, "AppendEntries");
     assert_eq!(cluster.suspects(verdict)[0], ChangingTerms);
 }
 
