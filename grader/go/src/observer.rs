@@ -60,9 +60,6 @@ const REAL_CLOCK_REASON: &str = "`grader` does not record runs on the real clock
 const NO_HANDLER_REASON: &str = "`grader` found no Raft in the code. A Raft needs an RPC handler \
     like `RequestVote(args, *reply)`. If no handler's name contains `vote`, the Raft also needs \
     `Start` and `Make` as in MIT's lab";
-const NO_PEERS_REASON: &str = "`grader` can check a Raft only if its constructor takes the peers \
-    and the server's ID, like `Make(peers []*ClientEnd, me int, …)`. A Raft that uses `net/rpc` \
-    cannot be checked";
 
 impl Observer for RecordingObserver {
     fn translate(&self, request: &mut Request) -> io::Result<()> {
@@ -103,8 +100,8 @@ impl Observer for RecordingObserver {
         };
         let findings = match self.raft_detection {
             RaftDetection::Unhooked => unobserved_findings(NO_HANDLER_REASON),
-            RaftDetection::Hooked if review.has_only_strangers => {
-                unobserved_findings(NO_PEERS_REASON)
+            RaftDetection::Hooked if let Some(reason) = review.no_cluster_reason => {
+                unobserved_findings(reason)
             }
             _ => review.findings,
         };

@@ -7,8 +7,7 @@ use std::rc::Rc;
 const MAX_BYTES: usize = 128 << 20;
 
 /// The reason that is reported when the checks stop because they exceeded the memory limit.
-pub(crate) const BUDGET_EXCEEDED: &str =
-    "the checks would need more than 128 MiB of memory, which can happen if RPC calls never return";
+pub(crate) const BUDGET_EXCEEDED: &str = "the checks would need more than 128 MiB of memory";
 
 /// Counts the bytes that the checks currently use. All clones share the same counter.
 #[derive(Clone, Debug, Default)]

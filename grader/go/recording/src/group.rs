@@ -69,12 +69,15 @@ const UNREADABLE_APPLIES: &str =
     "the messages on the apply channel have no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skipped log entries after it received a leader's snapshot, \
     but did not send that snapshot on its apply channel";
-const DELIVERED_AFTER_CRASH: &str = "the course's tester delivered a message from a crashed \
-    server, and that message may have caused a later violation. Do not send RPCs after `Kill` is \
-    called";
-const LOG_TOO_LONG: &str = "the log has more than 500 000 entries";
+const LOG_TOO_LONG: &str = "a server used a log index above 500 000";
+const UNMATCHED_OBJECT: &str = "the Raft's RPC handlers run on an object that `grader` cannot \
+    match to a server that a constructor returned";
+const NO_MESSAGES: &str = "`grader` saw no server send a request or run an RPC handler. It \
+    recognizes a handler like `RequestVote(args, *reply)`, and a call like \
+    `peers[i].Call(method, args, reply)`";
 
 /// One Raft cluster, with its checkers and its calls in progress.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Group {
     /// The cluster's display name, which is the service name followed by the group ID, if there is
     /// one.
@@ -97,10 +100,10 @@ pub(crate) struct Group {
     /// The senders of requests that were sent after the sender had crashed. This table contains
     /// only the requests with a term or log entries that the sender may not have persisted.
     unsaved_senders: Senders,
-    /// Describes the first time that the course's tester delivered an unsafe message from a crashed
-    /// server. Every reply from a crashed server is unsafe. A request is unsafe if the server may
-    /// not have persisted its content. Any later violation may be the tester's fault.
-    tainted_at: Option<String>,
+    /// Describes the first message that makes a later violation doubtful. This is a reply that no
+    /// running server was seen to give, or a crashed server's request with content that the server
+    /// may not have persisted.
+    taint: Option<String>,
     /// Whether a valid `AppendEntries` request has referred to an existing entry, which confirms
     /// how the Raft numbers its log.
     is_numbering_known: bool,
@@ -119,6 +122,8 @@ pub(crate) struct Group {
     last_alive_ns: u64,
     /// Number of requests that the servers have sent while they were running.
     live_rpc_count: u64,
+    /// Whether an RPC handler of a Raft has run on an object that belongs to no constructed server.
+    pub(crate) has_unmatched_handler: bool,
     shares_apply_channel: bool,
     has_unreadable_applies: bool,
     /// The reason why the checkers could not decide whether a server was allowed to skip log
@@ -167,7 +172,7 @@ impl Group {
             past_senders: Senders::default(),
             crashed_senders: Senders::default(),
             unsaved_senders: Senders::default(),
-            tainted_at: None,
+            taint: None,
             is_numbering_known: false,
             stopped_at: [None, None],
             situations: None,
@@ -175,6 +180,7 @@ impl Group {
             unobservable: None,
             last_alive_ns: 0,
             live_rpc_count: 0,
+            has_unmatched_handler: false,
             shares_apply_channel: false,
             has_unreadable_applies: false,
             unchecked_skip_reason: None,
@@ -252,13 +258,15 @@ impl Group {
                 stopped_at.get_or_insert_with(describe);
             }
         }
-        let reason = match (result.err()?, &self.tainted_at) {
+        let reason = match (result.err()?, &self.taint) {
+            // The servers may communicate in a way that is not recorded.
+            (StopReason::Violated(_), _) if self.rpc_count == 0 && self.size() > 1 => {
+                format!("{NO_MESSAGES} ({})", describe())
+            }
             (StopReason::Violated(violation), None) => {
                 return Some(self.failure(&violation, Some(method())));
             }
-            (StopReason::Violated(_), Some(description)) => {
-                format!("{DELIVERED_AFTER_CRASH} ({description})")
-            }
+            (StopReason::Violated(_), Some(taint)) => taint.clone(),
             (StopReason::Unobservable(reason), _) => format!("{reason} ({})", describe()),
         };
         self.unobservable = Some((reason, record.ns));
@@ -313,13 +321,15 @@ impl Group {
     }
 
     pub(crate) fn property_checks(&self) -> Vec<Watched> {
-        let unobservable = self.unobservable_reason().map(str::to_owned);
+        let is_unmatched = self.has_unmatched_handler && self.rpc_count == 0;
+        let unobservable = is_unmatched.then_some(UNMATCHED_OBJECT).or(self.unobservable_reason());
         let mut properties = self.checkers.watched();
         for watched in &mut properties {
             let is_about_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
-            let shared = (self.shares_apply_channel && is_about_applies)
-                .then(|| "several Raft servers share one apply channel".into());
+            let shared = (self.shares_apply_channel && is_about_applies).then(|| {
+                "several Raft servers share a channel that may be their apply channel".into()
+            });
             // Report unreadable apply messages only if no check could be made at all, because a
             // Raft may have additional channels for other purposes.
             let unreadable =
@@ -333,7 +343,7 @@ impl Group {
                 format!("{reason} ({})", description.unwrap_or("since the start of the run"))
             });
             watched.hidden = hidden
-                .or(unobservable.clone())
+                .or(unobservable.map(str::to_owned))
                 .or(shared)
                 .or(unreadable)
                 .or(unchecked_skip.map(str::to_owned));

@@ -23,6 +23,12 @@ use crate::{Findings, Review, Stalls};
 /// Maximum number of servers in a cluster that is checked. No lab uses more.
 const MAX_PEERS: usize = 64;
 
+const NO_CONSTRUCTOR: &str = "`grader` saw no constructor create the Raft. It recognizes a \
+    constructor like `Make(peers []*ClientEnd, me int, …) *Raft`";
+const NO_PEERS: &str = "the Raft's constructor did not receive a list of peers and the server's \
+    index in that list, as in `Make(peers []*ClientEnd, me int, …)`";
+const TOO_MANY_PEERS: &str = "the cluster has more than 64 servers";
+
 /// One incarnation of a Raft server.
 #[derive(Debug)]
 pub(crate) struct RaftInstance {
@@ -54,6 +60,8 @@ pub(crate) struct Groups {
     is_truncated: bool,
     /// Whether any object in the run has the RPC handlers of a Raft.
     has_raft_handlers: bool,
+    /// The reason why the first rejected constructor call did not add a server to a cluster.
+    rejection_reason: Option<&'static str>,
     /// Whether the run executes an exploration scenario. Such a run has only one cluster.
     is_scenario: bool,
 }
@@ -75,12 +83,20 @@ impl Groups {
         let raft_of_node = |node: Option<NodeId>| self.raft_by_node.get(&node?).copied();
         let raft_id = match record.kind {
             RecordKind::Begin(Hook::Constructor) if record.class == Class::Raft => {
-                self.register_raft(record, participants);
+                let rejection_reason = self.register_raft(record, participants).err();
+                self.rejection_reason = self.rejection_reason.or(rejection_reason);
                 None
             }
             RecordKind::Receive if record.caller.address == SHARED_CHANNEL_OWNER => {
                 self.clusters.iter_mut().for_each(Group::mark_shared_apply_channel);
                 None
+            }
+            RecordKind::Begin(Hook::Handler)
+                if record.class == Class::Raft
+                    && raft_of_node(participants.node(record.object)).is_none() =>
+            {
+                self.clusters.last_mut()?.has_unmatched_handler = true;
+                participants.acting_raft(record)
             }
             RecordKind::Begin(Hook::Save) => raft_of_node(participants.node(record.caller)),
             RecordKind::Begin(Hook::Copy) => self.raft_by_storage.get(&record.object).copied(),
@@ -113,19 +129,26 @@ impl Groups {
         Some(self.violation.insert(violation))
     }
 
-    fn register_raft(&mut self, record: &Record<'_>, participants: &Participants) -> Option<()> {
-        let node = participants.node(record.object)?;
+    /// Adds the Raft that a constructor creates to its cluster. The error says why the Raft cannot
+    /// be checked.
+    fn register_raft(
+        &mut self,
+        record: &Record<'_>,
+        participants: &Participants,
+    ) -> Result<(), &'static str> {
+        let node = participants.node(record.object).ok_or(BUDGET_EXCEEDED)?;
         let values = || parameters(record).map(|(_, value)| value);
-        let peers: Vec<Option<Pointer>> = values().find_map(parse_json)?;
+        let peers: Vec<Option<Pointer>> = values().find_map(parse_json).ok_or(NO_PEERS)?;
         let me_values =
             parameters(record).filter(|(name, _)| *name == "me").map(|(_, value)| value);
-        let server: usize = me_values.chain(values()).find_map(parse_json)?;
-        if server >= peers.len() || peers.len() > MAX_PEERS {
-            return None;
+        let server = me_values.chain(values()).find_map(parse_json::<usize>);
+        let server = server.filter(|server| *server < peers.len()).ok_or(NO_PEERS)?;
+        if peers.len() > MAX_PEERS {
+            return Err(TOO_MANY_PEERS);
         }
         if self.budget.is_exceeded() {
             self.is_truncated = true;
-            return None;
+            return Err(BUDGET_EXCEEDED);
         }
         let storage = values().find_map(parse_json::<Pointer>);
         let has_state = storage.is_some_and(|storage| storage.bytes > 0);
@@ -166,7 +189,7 @@ impl Groups {
         self.raft_by_node.insert(node, record.call_id);
         self.raft_by_storage
             .extend(storage.map(|storage| (record.object_at(storage.at), record.call_id)));
-        Some(())
+        Ok(())
     }
 
     /// Combines the results of all clusters. `is_complete` specifies whether the recording could be
@@ -212,7 +235,8 @@ impl Groups {
             .find(|warnings| !warnings.is_empty())
             .filter(|_| self.violation.is_none());
         let warnings = first.cloned().unwrap_or_default();
-        let has_only_strangers = self.has_raft_handlers && self.clusters.is_empty();
+        let no_cluster_reason = (self.has_raft_handlers && self.clusters.is_empty())
+            .then(|| self.rejection_reason.unwrap_or(NO_CONSTRUCTOR));
         let largest_log = self.log_sizes.explain_largest(&self.clusters).filter(|_| is_complete);
         let is_observed = is_complete && !self.is_truncated && self.violation.is_none();
         let latest: HashSet<usize> =
@@ -224,7 +248,7 @@ impl Groups {
             stalls: Stalls { groups, has_several_groups: latest.len() > 1 },
             findings: Findings { violation: self.violation, watched },
             warnings,
-            has_only_strangers,
+            no_cluster_reason,
             largest_log,
             ..Review::default()
         }

@@ -124,9 +124,9 @@ pub struct Review {
     /// Warnings about deviations from Figure 2 of the Raft paper that are not unsafe by themselves.
     /// They come from the first cluster that has any warnings.
     pub warnings: Vec<Warning>,
-    /// Whether the run has objects with Raft RPC handlers, but no cluster could be formed from
-    /// these objects. The checkers then had nothing to check.
-    pub has_only_strangers: bool,
+    /// The reason why no cluster could be formed, although the run has objects with Raft RPC
+    /// handlers. The checkers then had nothing to check.
+    pub no_cluster_reason: Option<&'static str>,
     /// The state of the Raft clusters at the end of the run, which is used to diagnose a failed
     /// test.
     pub stalls: Stalls,
@@ -301,7 +301,7 @@ pub fn review(
     run.groups.clusters.iter().for_each(|group| group.add_statistics(&mut run.played));
     let dialect = Dialect::clone(&run.groups.dialect);
     let mut review = run.groups.into_review(records.is_complete());
-    review.has_only_strangers &= !run.activity.is_unit_test();
+    review.no_cluster_reason.take_if(|_| run.activity.is_unit_test());
     if run.activity.has_only_blank_messages() {
         activity::remove_complaints(&mut review);
     }

@@ -62,7 +62,7 @@ fn run_prints_one_note_if_raft_properties_cannot_be_checked() {
         let line = format!("note: properties not checked in {tests}: election safety");
         assert!(stdout.matches(&line).count() == 1 && stdout.contains(why), "{stdout}");
     };
-    assert_note("", "1 test", "A Raft that uses `net/rpc` cannot be checked");
+    assert_note("", "1 test", "constructor did not receive a list of peers");
     assert_note("--clock real", "2 tests", "`grader` does not record runs on the real clock");
     let log = grader(&dir, "replay -S lab/other --test go/ask --seed 1 --log").assert().success();
     let log = String::from_utf8_lossy(&log.get_output().stdout).into_owned();
@@ -132,6 +132,6 @@ fn only_a_channel_that_several_rafts_get_counts_as_a_shared_apply_channel() {
     dir.write("lab/other/node_test.go", CHANNELS_TESTS);
     for (test, is_shared) in [("TestOwn", false), ("TestShared", true)] {
         let stdout = run_for_stdout(&dir, &format!("-S lab/other --test {test}"));
-        assert_eq!(stdout.contains("share one apply channel"), is_shared, "{stdout}");
+        assert_eq!(stdout.contains("may be their apply channel"), is_shared, "{stdout}");
     }
 }

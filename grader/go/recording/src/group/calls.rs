@@ -8,29 +8,45 @@ use raft_checkers::{INSTALL_SNAPSHOT, PendingRequest, Reply, Request, ServerId, 
 
 use super::applies::SkipPermission;
 use super::message::Message;
-use super::{CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, describe_record};
+use super::{
+    CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, UNMATCHED_OBJECT,
+    describe_record,
+};
 use crate::claim::LeaderClaim;
 use crate::groups::RaftInstance;
 use crate::record::Record;
 use crate::reply_hints::first_missing_index;
 use crate::values::{Command, parse_json, request_hash, strip_service};
 
-const UNKNOWN_PEER: &str =
-    "a Raft server sent an RPC through an endpoint that is not in its list of peers";
-const UNKNOWN_SENDER: &str = "a Raft server received a request that no running peer was seen to \
-    send. This can happen if a test calls an RPC handler directly, or if the arguments are \
-    modified while the RPC is being sent";
-const NO_RECORDED_CALLS: &str = "a Raft server received a request, but `grader` recorded no RPC \
-    calls. This can happen if a test calls an RPC handler directly, or if the network code is a \
-    separate Go module outside the lab";
+const UNKNOWN_PEER: &str = "a server sent a request, but not with a method of one of the peers \
+    that its constructor received, so `grader` does not know the receiver";
+const UNKNOWN_SENDER: &str =
+    "a server received a request that differs from all requests that its peers were seen to send";
+const NO_RECORDED_CALLS: &str = "a server received a request, but `grader` saw no server send a \
+    request. If the servers send requests with a method that `grader` does not recognize, add \
+    that method to `calls` in [go] of grader.toml";
+const UNSEEN_HANDLER: &str =
+    "a server's RPC call succeeded, but `grader` did not see the receiver's RPC handler run";
+const REQUEST_AFTER_CRASH: &str = "the course's tester delivered a request that a server sent \
+    after its crash, and that request may have caused a later violation. Do not send RPCs after \
+    `Kill` is called";
+const REPLY_AFTER_CRASH: &str = "the course's tester delivered a reply from a crashed server, and \
+    that reply may have caused a later violation";
 
 /// A set of identical requests to one server whose calls have not returned yet.
 pub(super) struct InFlightRequest {
     message: Rc<Message>,
     /// The sending server of each of the identical requests.
     senders: Vec<ServerId>,
-    /// Whether the receiver answered one of the requests while it was running.
-    is_answered: bool,
+    /// The most trustworthy answer that the receiver gave to one of the requests.
+    answer: Answer,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Answer {
+    Unseen,
+    AfterCrash,
+    WhileRunning,
 }
 
 pub(super) enum PendingCall {
@@ -97,7 +113,7 @@ impl Group {
         let new_request = || InFlightRequest {
             message: Rc::clone(&message),
             senders: Vec::new(),
-            is_answered: false,
+            answer: Answer::Unseen,
         };
         self.in_flight.entry((to, hash)).or_insert_with(new_request).senders.push(from.server);
         self.pending.insert(record.call_id, PendingCall::Call(to, hash));
@@ -154,8 +170,7 @@ impl Group {
         };
         if is_after_crash {
             if self.unsaved_senders.senders_of((receiver.server, hash)).next().is_some() {
-                self.tainted_at
-                    .get_or_insert_with(|| describe_record(record, receiver.server, method));
+                self.add_taint(REQUEST_AFTER_CRASH, record, receiver.server, method);
             }
             check_log_length(&message.request())?;
             self.checkers.sent_after_crash(senders[0], &message.request())?;
@@ -210,7 +225,9 @@ impl Group {
             }
             Some(PendingCall::Handler { hash, message, ticket }) => {
                 if let Some(sent) = self.in_flight.get_mut(&(incarnation.server, hash)) {
-                    sent.is_answered |= self.checkers.lives(incarnation);
+                    let is_running = self.checkers.lives(incarnation);
+                    let answer = if is_running { Answer::WhileRunning } else { Answer::AfterCrash };
+                    sent.answer = sent.answer.max(answer);
                 }
                 self.on_handler_end(record, incarnation, &message, ticket)
             }
@@ -274,10 +291,16 @@ impl Group {
         Ok(self.checkers.handled(receiver, ticket, &request, &reply)?)
     }
 
+    /// Records the `reason` why the message in `record` makes a later violation doubtful.
+    fn add_taint(&mut self, reason: &str, record: &Record<'_>, server: ServerId, method: &str) {
+        let describe = || format!("{reason} ({})", describe_record(record, server, method));
+        self.taint.get_or_insert_with(describe);
+    }
+
     fn on_rpc_returned(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) {
         let Some(sent) = self.in_flight.get_mut(&key) else { return };
         let message = Rc::clone(&sent.message);
-        let is_answered = sent.is_answered;
+        let answer = sent.answer;
         let (from, _) = key;
         if let Some(index) = sent.senders.iter().position(|sender| *sender == to.server) {
             sent.senders.swap_remove(index);
@@ -289,9 +312,14 @@ impl Group {
         if record.reply().is_none() || from == to.server {
             return;
         }
-        if !is_answered {
-            self.tainted_at
-                .get_or_insert_with(|| describe_record(record, to.server, &message.original_name));
+        let doubt = match answer {
+            Answer::WhileRunning => None,
+            Answer::AfterCrash => Some(REPLY_AFTER_CRASH),
+            Answer::Unseen if self.has_unmatched_handler => Some(UNMATCHED_OBJECT),
+            Answer::Unseen => Some(UNSEEN_HANDLER),
+        };
+        if let Some(reason) = doubt {
+            self.add_taint(reason, record, to.server, &message.original_name);
         }
         let request = PendingRequest::from(&*message.request());
         let (reply, mut unread) =

@@ -46,8 +46,7 @@ impl Group {
         let incarnation = Incarnation { server, number: state.incarnations };
         if has_state && incarnation.number == 1 {
             self.unobservable.get_or_insert((
-                "a Raft server started with a persistent state that the test itself created"
-                    .to_owned(),
+                "the storage of a Raft server already contained data at its first start".to_owned(),
                 0,
             ));
         }

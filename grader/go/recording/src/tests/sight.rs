@@ -355,8 +355,86 @@ fn checker_reports_when_network_calls_are_not_recorded() {
     tape.begin(b'H', (0, 120), "RequestVote", &[ballot]);
     tape.calls += 1;
     tape.begin(b'X', (0, 110), "GetState", &[]);
-    assert!(tape.unobserved_reasons()[0].contains("the network code is a separate Go module"));
+    assert!(tape.unobserved_reasons()[0].contains("add that method to `calls`"));
     assert!(tape.unobserved_reasons()[0].ends_with("(server 2 receives RequestVote at 0.537 s)"));
+}
+
+impl RecordingBuilder {
+    /// Records that the Raft at address 100 reports to be the leader of term 1. Then keeps the
+    /// cluster running, and returns the first reason why a property was not observed.
+    fn reason_after_leader_claim(mut self) -> String {
+        for _ in 0..2 {
+            let call = self.begin(b'X', (0, 100), "GetState", &[]);
+            self.end(b'x', (0, 100), call, &[json!(1), json!(true)]);
+        }
+        assert_eq!(self.violation_message(), None);
+        self.unobserved_reasons().swap_remove(0)
+    }
+}
+
+#[test]
+fn reason_mentions_a_crash_only_if_a_crashed_server_has_replied() {
+    for (handling_object, expected) in [
+        (Some(110), "a reply from a crashed server"),
+        (Some(900), "cannot match to a server"),
+        (None, "did not see the receiver's RPC handler run"),
+    ] {
+        let mut tape = cluster_tape();
+        tape.begin(b'X', (0, 110), "Kill", &[]);
+        let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
+        let reply = [json!({"Term": 1, "VoteGranted": true}), json!(true)];
+        let call = tape.begin(b'C', (100, 103), "Call", &[json!("Raft.Vote"), ballot.clone()]);
+        if let Some(object) = handling_object {
+            let handler = tape.begin(b'H', (0, object), "Vote", &[ballot]);
+            tape.end(b'h', (0, object), handler, &reply[..1]);
+        }
+        tape.end(b'c', (100, 103), call, &reply);
+        let reason = tape.reason_after_leader_claim();
+        assert!(reason.contains(expected), "{reason}");
+    }
+}
+
+#[test]
+fn leader_is_not_accused_if_no_message_of_its_cluster_is_recorded() {
+    let reason = cluster_tape().reason_after_leader_claim();
+    assert!(reason.contains("saw no server send a request or run an RPC handler"), "{reason}");
+}
+
+#[test]
+fn reason_is_given_if_only_unmatched_objects_exchange_messages() {
+    let mut tape = cluster_tape();
+    tape.vote((900, 910), 0);
+    assert!(tape.unobserved_reasons()[0].contains("cannot match to a server"));
+}
+
+#[test]
+fn reason_says_why_no_cluster_was_formed() {
+    for (peer_count, expected) in
+        [(None, "no constructor"), (Some(1), "index in that list"), (Some(65), "64 servers")]
+    {
+        let mut tape = RecordingBuilder::default();
+        if let Some(count) = peer_count {
+            let peers = vec![json!({"at": 102, "bytes": 0}); count];
+            tape.begin(b'M', (0, 109), "raft peers me", &[json!(peers), json!(1)]);
+        }
+        tape.begin(b'X', (0, 100), "GetState", &[]);
+        let reason = tape.review_with_trace().0.no_cluster_reason;
+        assert!(reason.is_some_and(|reason| reason.contains(expected)), "{reason:?}");
+    }
+}
+
+#[test]
+fn checker_follows_a_raft_without_vote_in_its_method_names() {
+    for method in ["Elect", "Canvass"] {
+        let mut tape = cluster_tape();
+        let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
+        let yes = json!({"Term": 1, "Granted": true});
+        tape.call((100, 110), method, ballot.clone(), yes.clone());
+        tape.call((100, 110), "Replicate", heartbeat(1), json!({"Term": 1, "Success": true}));
+        assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
+        tape.call((120, 110), method, ballot, yes);
+        tape.assert_violation("(one vote a term)");
+    }
 }
 
 #[test]
