@@ -26,7 +26,9 @@ use std::time::Duration;
 
 use protocol::cluster::Incarnation;
 use protocol::{Failure, Warning};
-use raft_checkers::{AppliedLog, Checkers, Property, ServerId, Situations, Violation, Watched};
+use raft_checkers::{
+    AppliedLog, Checkers, Property, ServerId, Situations, Term, Violation, Watched,
+};
 
 use self::applies::SkipPermission;
 use self::calls::{InFlightRequest, PendingCall};
@@ -146,6 +148,8 @@ struct ServerState {
     /// claim comes from a request that the server sent, or from an entry that `Start` created and
     /// persisted.
     max_claim: LeaderClaim,
+    /// The term in the server's latest reply to `AppendEntries`.
+    replied_term: Term,
 }
 
 impl Group {

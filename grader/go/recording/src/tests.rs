@@ -98,6 +98,7 @@ impl RecordingBuilder {
     }
 }
 
+mod changed_entries;
 mod dialects;
 mod operations;
 mod progress;

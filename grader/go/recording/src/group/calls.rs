@@ -139,7 +139,11 @@ impl Group {
         if let Some(situations) = self.situations.as_mut().filter(|_| !is_forwarded) {
             situations.sent(from.server, &request);
         }
-        Ok(self.checkers.sent(from, to, &request)?)
+        self.checkers.sent(from, to, &request).map_err(|violation| {
+            let Request::Append(append) = &*request else { return violation.into() };
+            let replied_term = self.servers[from.server].replied_term;
+            self.checkers.explain_changed_entries(append, replied_term).unwrap_or(violation).into()
+        })
     }
 
     pub(super) fn on_handler_start(
@@ -284,6 +288,9 @@ impl Group {
         {
             let offset = self.dialect.index_offset;
             reply.next_index = first_missing_index(append, record.field(0), offset).unwrap_or(0);
+        }
+        if let Reply::Append(reply) = &reply {
+            self.servers[receiver.server].replied_term = reply.term;
         }
         if let Some(situations) = &mut self.situations {
             situations.handled(receiver.server, &request, &reply);
