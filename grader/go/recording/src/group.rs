@@ -26,9 +26,7 @@ use std::time::Duration;
 
 use protocol::cluster::Incarnation;
 use protocol::{Failure, Warning};
-use raft_checkers::{
-    AppliedLog, Checkers, Property, ServerId, Situations, Term, Violation, Watched,
-};
+use raft_checkers::{AppliedLog, Checkers, Property, ServerId, Situations, Violation, Watched};
 
 use self::applies::SkipPermission;
 use self::calls::{InFlightRequest, PendingCall};
@@ -148,8 +146,6 @@ struct ServerState {
     /// claim comes from a request that the server sent, or from an entry that `Start` created and
     /// persisted.
     max_claim: LeaderClaim,
-    /// The term in the server's latest reply to `AppendEntries`.
-    replied_term: Term,
 }
 
 impl Group {
@@ -264,7 +260,7 @@ impl Group {
         }
         let reason = match (result.err()?, &self.taint) {
             // The servers may communicate in a way that is not recorded.
-            (StopReason::Violated(_), _) if self.rpc_count == 0 && self.size() > 1 => {
+            (StopReason::Violated(_), _) if self.lacks_requests() => {
                 format!("{NO_MESSAGES} ({})", describe())
             }
             (StopReason::Violated(violation), None) => {
@@ -277,6 +273,11 @@ impl Group {
         (self.in_flight, self.past_senders, self.pending) = Default::default();
         self.charge = self.budget.charge(self.memory_bytes());
         None
+    }
+
+    /// Returns whether the cluster has several servers, but none was seen to send a request.
+    fn lacks_requests(&self) -> bool {
+        self.rpc_count == 0 && self.size() > 1
     }
 
     /// Converts `violation` to a failure that uses the submission's names for its RPCs. `method` is
@@ -325,15 +326,14 @@ impl Group {
     }
 
     pub(crate) fn property_checks(&self) -> Vec<Watched> {
-        let is_unmatched = self.has_unmatched_handler && self.rpc_count == 0;
+        let is_unmatched = self.has_unmatched_handler && self.lacks_requests();
         let unobservable = is_unmatched.then_some(UNMATCHED_OBJECT).or(self.unobservable_reason());
         let mut properties = self.checkers.watched();
         for watched in &mut properties {
             let is_about_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
-            let shared = (self.shares_apply_channel && is_about_applies).then(|| {
-                "several Raft servers share a channel that may be their apply channel".into()
-            });
+            let shared = (self.shares_apply_channel && is_about_applies)
+                .then(|| "several Raft servers seem to share one apply channel".into());
             // Report unreadable apply messages only if no check could be made at all, because a
             // Raft may have additional channels for other purposes.
             let unreadable =

@@ -58,9 +58,8 @@ pub(crate) struct Groups {
     budget: MemoryBudget,
     /// Whether a Raft was left unchecked because the memory budget was exceeded.
     is_truncated: bool,
-    /// Whether any object in the run has the RPC handlers of a Raft.
-    has_raft_handlers: bool,
-    /// The reason why the first rejected constructor call did not add a server to a cluster.
+    /// The reason why an object with the RPC handlers of a Raft belongs to no cluster. It is
+    /// meaningful only if the run has no cluster at all.
     rejection_reason: Option<&'static str>,
     /// Whether the run executes an exploration scenario. Such a run has only one cluster.
     is_scenario: bool,
@@ -79,7 +78,9 @@ impl Groups {
             let group = self.clusters.last_mut().filter(|_| self.violation.is_none())?;
             return Some(self.violation.insert(group.violation_from_note(record)?));
         }
-        self.has_raft_handlers |= record.class == Class::Raft;
+        if record.class == Class::Raft && record.kind != RecordKind::Begin(Hook::Constructor) {
+            self.rejection_reason.get_or_insert(NO_CONSTRUCTOR);
+        }
         let raft_of_node = |node: Option<NodeId>| self.raft_by_node.get(&node?).copied();
         let raft_id = match record.kind {
             RecordKind::Begin(Hook::Constructor) if record.class == Class::Raft => {
@@ -91,12 +92,13 @@ impl Groups {
                 self.clusters.iter_mut().for_each(Group::mark_shared_apply_channel);
                 None
             }
-            RecordKind::Begin(Hook::Handler)
-                if record.class == Class::Raft
-                    && raft_of_node(participants.node(record.object)).is_none() =>
-            {
-                self.clusters.last_mut()?.has_unmatched_handler = true;
-                participants.acting_raft(record)
+            RecordKind::Begin(Hook::Handler) if record.class == Class::Raft => {
+                // An object that no constructor returned gets the ID of the Raft that first calls
+                // it. `acting_raft` is then `None`, as for a call that a Raft makes to itself.
+                let raft_id = participants.acting_raft(record);
+                self.clusters.last_mut()?.has_unmatched_handler |=
+                    raft_id.and(raft_of_node(participants.node(record.object))).is_none();
+                raft_id
             }
             RecordKind::Begin(Hook::Save) => raft_of_node(participants.node(record.caller)),
             RecordKind::Begin(Hook::Copy) => self.raft_by_storage.get(&record.object).copied(),
@@ -235,8 +237,7 @@ impl Groups {
             .find(|warnings| !warnings.is_empty())
             .filter(|_| self.violation.is_none());
         let warnings = first.cloned().unwrap_or_default();
-        let no_cluster_reason = (self.has_raft_handlers && self.clusters.is_empty())
-            .then(|| self.rejection_reason.unwrap_or(NO_CONSTRUCTOR));
+        let no_cluster_reason = self.rejection_reason.filter(|_| self.clusters.is_empty());
         let largest_log = self.log_sizes.explain_largest(&self.clusters).filter(|_| is_complete);
         let is_observed = is_complete && !self.is_truncated && self.violation.is_none();
         let latest: HashSet<usize> =

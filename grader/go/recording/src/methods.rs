@@ -27,12 +27,6 @@ impl MethodUsage<'_> {
     pub(crate) fn requests_votes(&self) -> bool {
         matches!(self.kind, Some(REQUEST_VOTE | PRE_VOTE))
     }
-
-    /// Returns whether a field in the method's replies has a name like `VoteGranted`.
-    fn has_vote_fields(&self) -> bool {
-        let mut fields = self.calls.iter().flat_map(|call| &call.reply).flat_map(|reply| &reply.0);
-        fields.any(|field| contains_any(&field.path, &["vote", "grant"]))
-    }
 }
 
 /// Returns the standard Raft RPC that the name `method` suggests, if any.
@@ -65,16 +59,6 @@ pub(crate) fn classify_methods<'a>(facts: &'a Observations<'a>) -> Methods<'a> {
         for usage in methods.values_mut().filter(|usage| usage.kind.is_none()) {
             let has_logs = usage.calls.iter().all(|call| call.request.0.iter().any(is_log));
             usage.kind = has_logs.then_some(APPEND_ENTRIES);
-        }
-    }
-    // Field names identify the vote only if they single out one of several methods, because methods
-    // may share their message types.
-    if methods.len() > 1 && !methods.values().any(MethodUsage::requests_votes) {
-        let unknown = methods.values_mut().filter(|usage| usage.kind.is_none());
-        if let [usage] =
-            &mut unknown.filter(|usage| usage.has_vote_fields()).collect::<Vec<_>>()[..]
-        {
-            usage.kind = Some(REQUEST_VOTE);
         }
     }
     let rounds = election_rounds(facts, &methods);

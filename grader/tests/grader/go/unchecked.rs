@@ -132,6 +132,6 @@ fn only_a_channel_that_several_rafts_get_counts_as_a_shared_apply_channel() {
     dir.write("lab/other/node_test.go", CHANNELS_TESTS);
     for (test, is_shared) in [("TestOwn", false), ("TestShared", true)] {
         let stdout = run_for_stdout(&dir, &format!("-S lab/other --test {test}"));
-        assert_eq!(stdout.contains("may be their apply channel"), is_shared, "{stdout}");
+        assert_eq!(stdout.contains("share one apply channel"), is_shared, "{stdout}");
     }
 }

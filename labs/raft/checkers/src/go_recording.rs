@@ -5,7 +5,7 @@ use protocol::hint::Part;
 use raft_trace::Property::{LeaderAppendOnly, LogMatching, TermsNeverGoBack};
 
 use crate::leaders::EntrySource;
-use crate::traffic::{Append, Position, Request};
+use crate::traffic::{Position, Request};
 use crate::violation::{SafetyResult, Violation};
 use crate::{Checkers, LogIndex, ServerId, Term};
 
@@ -25,33 +25,23 @@ impl Checkers {
         }
     }
 
-    /// Returns a better explanation for the violation that sending `append` has caused, if a later
+    /// Returns a better explanation for the violation that sending `request` has caused, if a later
     /// leader's entry has replaced one of the request's entries. In Go, this happens if a request
     /// shares its memory with the log of a leader that is deposed before the request is sent.
-    ///
-    /// `replied_term` is the term in the sender's latest reply. A later term shows that the
-    /// sender has stepped down.
-    pub fn explain_changed_entries(
-        &self,
-        append: &Append,
-        replied_term: Term,
-    ) -> Option<Violation> {
-        let Append { term, leader: server, .. } = *append;
+    pub fn explain_changed_entries(&self, request: &Request<'_>) -> Option<Violation> {
+        let Request::Append(append) = request else { return None };
+        let (server, term, tree) = (append.leader, append.term, &self.entry_tree);
         let log_end = self.leaders.get(&term).filter(|leader| leader.server == server)?.log.end;
-        // A shared slice keeps its length. A server that reports an old term may still be leading.
-        if append.last().index > log_end.index || self.departures.contains(TermsNeverGoBack, server)
-        {
-            return None;
-        }
-        let term_at = |end, entry: Position| self.entry_tree.term_at(end, entry.index);
-        let indexed_entries = (append.prev.index + 1..).zip(&append.entries);
-        let mut entries =
-            indexed_entries.map(|(index, entry)| Position { index, term: entry.term });
-        let entry =
-            entries.find(|entry| term_at(log_end, *entry).is_some_and(|old| old != entry.term))?;
+        let entry = (append.prev.index + 1..)
+            .zip(&append.entries)
+            .map(|(index, entry)| Position { index, term: entry.term })
+            .find(|entry| tree.logs_agree(log_end, *entry) == Some(false))?;
         let mut later_logs = self.leaders.range(term + 1..).map(|(_, leader)| leader.log.end);
-        let is_from_later_leader = later_logs.any(|end| term_at(end, entry) == Some(entry.term))
+        let is_received = later_logs.any(|end| tree.term_at(end, entry.index) == Some(entry.term))
             && self.servers[server].possible_entries.may_contain(entry);
+        // A shared slice keeps its length. A server that reports an old term may still be leading.
+        let is_new_request = append.last().index > log_end.index
+            || self.departures.contains(TermsNeverGoBack, server);
         let message = format!(
             "server {server} sent an AppendEntries of term {term} with the entry at {entry}, which \
              it had received from a later leader. The request's entries changed after the request \
@@ -59,9 +49,9 @@ impl Checkers {
         );
         let hint = Part::SendingEntries
             .advise("the sender, which must copy the entries while it is the leader")
-            .or_at((replied_term <= term).then_some(Part::ChangingTerms));
+            .or_at([Part::ChangingTerms]);
         let violation = Violation::new(LeaderAppendOnly, message).servers([server]).terms([term]);
-        is_from_later_leader.then(|| violation.index(entry.index).hint(hint))
+        (is_received && !is_new_request).then(|| violation.index(entry.index).hint(hint))
     }
 
     /// Records that a server's own request did not contain the server's ID. The IDs in requests

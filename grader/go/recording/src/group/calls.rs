@@ -140,9 +140,7 @@ impl Group {
             situations.sent(from.server, &request);
         }
         self.checkers.sent(from, to, &request).map_err(|violation| {
-            let Request::Append(append) = &*request else { return violation.into() };
-            let replied_term = self.servers[from.server].replied_term;
-            self.checkers.explain_changed_entries(append, replied_term).unwrap_or(violation).into()
+            self.checkers.explain_changed_entries(&request).unwrap_or(violation).into()
         })
     }
 
@@ -288,9 +286,6 @@ impl Group {
         {
             let offset = self.dialect.index_offset;
             reply.next_index = first_missing_index(append, record.field(0), offset).unwrap_or(0);
-        }
-        if let Reply::Append(reply) = &reply {
-            self.servers[receiver.server].replied_term = reply.term;
         }
         if let Some(situations) = &mut self.situations {
             situations.handled(receiver.server, &request, &reply);

@@ -52,16 +52,16 @@ fn violation_of_request(mut tape: RecordingBuilder, entries: &[(u64, &str)]) -> 
 
 #[test]
 fn request_with_an_entry_of_a_later_leader_is_blamed_on_the_missing_copy() {
-    for (reply_term, parts) in
-        [(2, &[Part::SendingEntries][..]), (1, &[Part::SendingEntries, Part::ChangingTerms])]
-    {
+    // Some handlers reply with the term that the server had before the request.
+    for reply_term in [2, 1] {
         for entries in [&[(2, "c")][..], &[(2, "c"), (1, "b")]] {
             let mut tape = cluster_with_deposed_leader();
             tape.send_log((110, 100), 2, &[(2, "c")], reply_term);
             let failure = violation_of_request(tape, entries);
             let text = failure.full_message();
             assert!(text.contains(CHANGED) && text.contains("must copy the entries"), "{text}");
-            assert_eq!(failure.hint.expect("it has a hint").parts(), parts);
+            let hint = failure.hint.expect("it has a hint");
+            assert_eq!(hint.parts(), [Part::SendingEntries, Part::ChangingTerms]);
         }
     }
 }
