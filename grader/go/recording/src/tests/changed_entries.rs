@@ -23,7 +23,8 @@ impl RecordingBuilder {
             .map(|(term, command)| json!({"Term": term, "Command": command}))
             .collect();
         let request = json!({
-            "Term": term, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": entries, "LeaderCommit": 0,
+            "Term": term, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": entries,
+            "LeaderCommit": 0,
         });
         let reply = json!({"Term": reply_term, "Success": reply_term <= term});
         self.call(servers, "AppendEntries", request, reply);
