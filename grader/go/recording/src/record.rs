@@ -39,7 +39,7 @@ pub enum Class {
     Client,
     /// An object that has RPC handlers.
     Server,
-    /// An object that has a handler for vote requests, and is therefore assumed to be a Raft.
+    /// An object that has the handlers and the methods of a Raft (see `inspector/roles.go`).
     Raft,
 }
 

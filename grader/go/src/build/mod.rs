@@ -194,6 +194,10 @@ impl<'a> GoBuilder<'a> {
             return self.build_multi_lab_harness(package, wanted);
         }
         let lab = Lab::read(package).map_err(|error| unreadable_error(&package.folder, &error))?;
+        // Fail before the judge is built, which takes a minute the first time.
+        if !lab.files.keys().any(|file| lab.is_package_test_file(file)) {
+            return Err(no_tests_error(package, no_tests_message(&package.folder)));
+        }
         let toolkit_time = self.prepare_tools(&package.folder)?;
         let lab = self.inspect_lab(lab, false)?;
         let catalogue = self.catalogue(&lab)?;
@@ -275,15 +279,7 @@ impl<'a> GoBuilder<'a> {
             self.check_course(course, &mut activity)?;
         }
         if catalogue.suites.is_empty() {
-            let folder = folder.display();
-            return Err(no_tests_error(
-                package,
-                format!(
-                    "there are no tests in `{folder}`. A test is a function like `TestName` in a \
-                     `*_test.go` file, or a script that runs `go build` and prints `--- NAME test: \
-                     PASS`"
-                ),
-            ));
+            return Err(no_tests_error(package, no_tests_message(folder)));
         }
         let judge = self.ensure_judge(&mut activity)?;
         let toolkit_time = start.elapsed();
@@ -435,6 +431,14 @@ impl<'a> GoBuilder<'a> {
         let stop = stop.with_notes(newer_go_note.as_slice());
         Err(Stop { on_files: lab.unused_file_notes.clone().into(), ..stop })
     }
+}
+
+fn no_tests_message(folder: &Path) -> String {
+    format!(
+        "there are no tests in `{}`. A test is a function like `TestName` in a `*_test.go` file, \
+         or a script that runs `go build` and prints `--- NAME test: PASS`",
+        folder.display()
+    )
 }
 
 /// Returns the error for a `package` without tests. The error blames the submission only if the

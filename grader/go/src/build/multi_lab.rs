@@ -100,11 +100,14 @@ impl GoBuilder<'_> {
             self.course_lab_catalogues(course)?
         } else {
             let labs = submission.labs.iter().map(|package| {
-                let lab = Lab::read(package).ok().and_then(|lab| self.inspect_tests(lab).ok());
-                (submission.lab_path(package), lab, package.is_further)
+                let lab = match Lab::read(package).ok().map(|lab| self.inspect_tests(lab)) {
+                    Some(Err(stop)) if stop.defect().is_some() => None,
+                    inspected => inspected.transpose()?,
+                };
+                Ok((submission.lab_path(package), lab, package.is_further))
             });
             self.lab_catalogues(
-                labs.collect(),
+                labs.collect::<Result<_>>()?,
                 submission.labs.iter().filter(|lab| !lab.is_further).count() == 1,
             )?
         };
