@@ -100,6 +100,7 @@ func isClient(gp *g) bool {
 
 // noteSleep takes in that the code at pc sleeps for ns.
 func noteSleep(pc uintptr, ns int64) {
+	getg().stretch.hasPolled = ns >= leadNS && isInTester(pc-1)
 	switch {
 	case ns < leadNS || ns > longestRestNS:
 	case ns >= shortestRestNS && isInTester(pc-1):
@@ -156,7 +157,8 @@ func (r *GraderRounds) next(inTester bool) {
 	// This call takes as long as a few empty rounds.
 	roundsLeft -= 4
 	// A loop that takes from a queue goes round without waiting as soon as it falls behind.
-	if gp.stretch.waits != r.waits && sim.jumps == r.jumps {
+	// A tester that polls is no busy client, even if a busy server keeps the run from being idle.
+	if gp.stretch.waits != r.waits && sim.jumps == r.jumps && !gp.stretch.hasPolled {
 		r.heat = min(r.heat+1, 2*hotRounds)
 	} else {
 		r.heat = max(r.heat-3, 0)
@@ -164,7 +166,7 @@ func (r *GraderRounds) next(inTester bool) {
 	if inTester && pace.lastRest > faketime || r.heat >= hotRounds && isClient(gp) {
 		holdBack()
 	}
-	r.waits, r.jumps = gp.stretch.waits, sim.jumps
+	r.waits, r.jumps, gp.stretch.hasPolled = gp.stretch.waits, sim.jumps, false
 }
 
 // holdBack makes a client pause if the run has worked more than its time allows.

@@ -56,6 +56,8 @@ type stretch struct {
 	waitedFor         waitReason
 	// isPaused tells whether the goroutine sleeps because clients are paced.
 	isPaused bool
+	// hasPolled tells whether the goroutine has slept in a tester's code since it began a round.
+	hasPolled bool
 	// news is the process's count of news when the goroutine began to wait for more.
 	news uint32
 }

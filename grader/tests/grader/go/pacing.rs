@@ -119,3 +119,31 @@ fn report_mentions_pacing_unless_the_setting_turns_pacing_off() {
     dir.write("grader.toml", "[go]\npacing = false\n");
     assert!(!mentions_pacing());
 }
+
+/// The test has no client. It only polls, while another goroutine keeps the run from being idle.
+const POLLING_TEST_SOURCE: &str = r#"package register
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPoll(t *testing.T) {
+	go Serve()
+	for start := time.Now(); time.Since(start) < 200*time.Millisecond; {
+		time.Sleep(2 * time.Millisecond)
+	}
+}
+"#;
+
+#[needs(seeded_go)]
+#[test]
+#[ignore = "slow"]
+fn test_that_polls_a_busy_server_is_not_paced() {
+    let dir = dir_with_register(SLEEP, "");
+    dir.write("register/server.go", "package register\n\nfunc Serve() { for { value++ } }\n");
+    dir.write("register/register_test.go", POLLING_TEST_SOURCE);
+    let result = grader(&dir, "run -S register --seed 1").assert().success();
+    let stdout = String::from_utf8_lossy(&result.get_output().stdout);
+    assert!(!stdout.contains("busy clients were paced"), "{stdout}");
+}
