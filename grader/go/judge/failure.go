@@ -238,6 +238,8 @@ func (left remains) exited() *failure {
 		// It only looks like the runtime's.
 		last = printed[:min(len(printed), lastLines)]
 		message += ". The last output was: " + last[0]
+	} else if left.printed.endsWithReport {
+		message += ". The last output was a report with stack traces, which starts in these lines"
 	} else if len(left.printed.stamped) > 0 {
 		last = left.printed.stamped
 		message += ". The last log message was: " + headline(last)

@@ -179,7 +179,7 @@ func (o order) carryOutWithin(at site, shown io.Writer, maxCPU time.Duration) re
 	left.stopped, left.state = <-stopped, command.ProcessState
 	_, _ = left.printed.Write(rest(log))
 	left.printed.end()
-	if len(left.printed.crash) > 0 {
+	if len(left.printed.crash) > 0 || left.printed.endsWithReport {
 		// Reports quote only what follows this heading.
 		const heading = "before the list of goroutines, the test printed"
 		if last := strings.Join(left.printed.last, "\n"); strings.TrimSpace(last) == "" {

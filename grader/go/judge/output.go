@@ -58,6 +58,12 @@ type output struct {
 	// not among them.
 	last    []string
 	stamped []string
+	// reportStart are the lines up to the first frame of the latest report with stack traces, such
+	// as the report of a deadlock detector. sinceFrame counts the lines after the latest frame.
+	reportStart []string
+	sinceFrame  int
+	// endsWithReport tells whether nothing follows that report. last is then the report's start.
+	endsWithReport bool
 	// hash of all lines before a crash. What the runtime prints then has addresses in it.
 	hash hash.Hash64
 	figures
@@ -187,6 +193,10 @@ func (o *output) end() {
 	if o.partial != "" {
 		_, _ = o.Write([]byte("\n"))
 	}
+	o.endsWithReport = o.crash == nil && o.reportStart != nil && o.sinceFrame == 0
+	if o.endsWithReport {
+		o.last = o.reportStart
+	}
 }
 
 // read takes in a line.
@@ -252,6 +262,7 @@ func (o *output) read(line string) {
 	if o.crash == nil && strings.TrimSpace(line) != "" {
 		o.last = append(o.last, line)
 		o.last = o.last[max(0, len(o.last)-lastLines):]
+		o.readReport(line)
 		if found := stamp.FindString(line); found != "" {
 			o.stamped = []string{line[len(found):]}
 		} else if len(o.stamped) == longestMessage {
@@ -263,6 +274,20 @@ func (o *output) read(line string) {
 	if _, numbers, ok := strings.Cut(line, "... Passed --"); ok {
 		o.figures = readFigures(numbers)
 	}
+}
+
+// readReport takes in the latest line of o.last. Stack traces belong to one report if only a few
+// lines are between them.
+func (o *output) readReport(line string) {
+	// A log message may also start with a place, but a colon follows that place.
+	first, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	if o.sinceFrame++; !strings.Contains(first, "/") || !justPlace.MatchString(first) {
+		return
+	}
+	if o.reportStart == nil || o.sinceFrame > lastLines {
+		o.reportStart = slices.Clone(o.last)
+	}
+	o.sinceFrame = 0
 }
 
 // crashWithin finds the runtime's words after a print that has not ended its line.
