@@ -56,9 +56,13 @@ func (left remains) explainLocks(why *failure) *failure {
 	held := ""
 	if waiter.lock.takenAt != "" {
 		told.Location, held = blameHolder(all, waiter)
-		told.Details = []string{held}
+		told.Details = []string{held + inProcesses(waiter)}
 	}
 	told.Details = append(told.Details, why.Details...)
+	if waiter.process != 0 {
+		told.Details = append(told.Details,
+			fmt.Sprintf("process %d is `%s`", waiter.process, waiter.command))
+	}
 	if why.Kind == "time-limit" {
 		told.Key = keyBlockedOnMutex
 		told.Message = "goroutines were blocked on a mutex for most of the run"
@@ -79,7 +83,7 @@ func longestWaiter(all []goroutine) (waiter goroutine, found bool) {
 		}
 	}
 	for seen := []string{waiter.id}; found; seen = append(seen, waiter.id) {
-		holder, ok := withID(all, waiter.lock.holder)
+		holder, ok := findHolder(all, waiter)
 		if !ok || holder.lock.takenAt == "" || slices.Contains(seen, holder.id) {
 			break
 		}
@@ -91,7 +95,7 @@ func longestWaiter(all []goroutine) (waiter goroutine, found bool) {
 // blameHolder returns the place where the lock that waiter wants is held, and a line about it.
 func blameHolder(all []goroutine, waiter goroutine) (place, line string) {
 	lock := waiter.lock
-	holder, found := withID(all, lock.holder)
+	holder, found := findHolder(all, waiter)
 	switch {
 	case lock.holder == endedID:
 		return lock.takenAt, "a goroutine took the lock at " + lock.takenAt +
@@ -118,8 +122,12 @@ func placeNear(holder goroutine, takenAt string) string {
 	return holder.frames[0].place
 }
 
-func withID(all []goroutine, id string) (goroutine, bool) {
-	if at := slices.IndexFunc(all, func(one goroutine) bool { return one.id == id }); at >= 0 {
+// findHolder returns the goroutine that holds the lock that waiter wants.
+func findHolder(all []goroutine, waiter goroutine) (goroutine, bool) {
+	isHolder := func(one goroutine) bool {
+		return one.process == waiter.process && one.id == waiter.lock.holder
+	}
+	if at := slices.IndexFunc(all, isHolder); at >= 0 {
 		return all[at], true
 	}
 	return goroutine{}, false

@@ -324,16 +324,17 @@ func waits(all []goroutine) []string {
 		return cmp.Or(cmp.Compare(other.lockRank(), one.lockRank()),
 			cmp.Compare(other.studentRank(), one.studentRank()))
 	})
-	lines, count := []string{}, map[string]int{}
+	lines, groups := []string{}, map[string][]goroutine{}
 	for _, one := range all {
 		line := one.String()
-		if count[line]++; count[line] == 1 {
+		if groups[line] = append(groups[line], one); len(groups[line]) == 1 {
 			lines = append(lines, line)
 		}
 	}
 	for i, line := range lines {
-		if count[line] > 1 {
-			lines[i] = fmt.Sprintf("%d × %s", count[line], line)
+		lines[i] += inProcesses(groups[line]...)
+		if count := len(groups[line]); count > 1 {
+			lines[i] = fmt.Sprintf("%d × %s", count, lines[i])
 		}
 	}
 	if omitted := len(lines) - mostDetails; omitted > 1 {
@@ -343,12 +344,27 @@ func waits(all []goroutine) []string {
 	return lines
 }
 
+// inProcesses returns a suffix such as " in process 1, 3". The suffix is empty if the whole group
+// is in the test's process.
+func inProcesses(group ...goroutine) string {
+	numbers := []int{}
+	for _, one := range group {
+		numbers = append(numbers, one.process)
+	}
+	if slices.Sort(numbers); slices.Max(numbers) == 0 {
+		return ""
+	}
+	list := strings.Trim(fmt.Sprint(slices.Compact(numbers)), "[]")
+	return " in process " + strings.ReplaceAll(list, " ", ", ")
+}
+
 // withoutSleepers leaves out the student's goroutines that only sleep. A goroutine stays if the
 // test has called it, or if it may hold a lock that another goroutine waits for.
 func withoutSleepers(all []goroutine) []goroutine {
 	return slices.DeleteFunc(slices.Clone(all), func(one goroutine) bool {
 		mayWaitForIt := func(other goroutine) bool {
-			return other.lockRank() == 1 && (other.lock.holder == "" || other.lock.holder == one.id)
+			return other.process == one.process && other.lockRank() == 1 &&
+				(other.lock.holder == "" || other.lock.holder == one.id)
 		}
 		isStudents := one.frames[len(one.frames)-1].isStudents
 		return one.state == "sleep" && isStudents && !slices.ContainsFunc(all, mayWaitForIt)

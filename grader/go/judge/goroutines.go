@@ -6,12 +6,18 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // A goroutine is one of those that the runtime lists when a process dies.
 type goroutine struct {
+	// id is unique only within the process.
 	id string
+	// process counts the started programs from 1. It is 0 for the test's own process.
+	process int
+	// command is the command line of such a program.
+	command string
 	// state says what it was doing: running, or what it waited for.
 	state string
 	// durable tells whether a virtual clock may go on while it waits.
@@ -21,14 +27,20 @@ type goroutine struct {
 	lock   lockWait
 }
 
-// String says where it is and what it does there.
+// processHeading begins the line that the seeded runtime prints before a program's goroutines.
+const processHeading = "goroutines of process "
+
+// String says where it is and what it does there. The place is in the student's code if possible,
+// because the innermost call is often in the course's RPC library.
 func (one goroutine) String() string {
-	return one.frames[0].function + " at " + one.frames[0].place + " (" + one.state + ")"
+	call := one.frames[max(slices.IndexFunc(one.frames, isStudentFrame), 0)]
+	return call.function + " at " + call.place + " (" + one.state + ")"
 }
 
-// isOutside tells whether it waits for a file, a socket or another process.
+// isOutside tells whether it is in the test's process, and waits for a file, a socket or another
+// process. Other processes do not count, because a server always waits for its next request.
 func (one goroutine) isOutside() bool {
-	return one.state == "IO wait"
+	return one.state == "IO wait" && one.process == 0
 }
 
 // lockRank is 1 if it waits for a lock, and 0 otherwise.
@@ -41,7 +53,7 @@ func (one goroutine) lockRank() int {
 
 // studentRank is 1 if any of its calls is in the student's code, and 0 otherwise.
 func (one goroutine) studentRank() int {
-	if slices.ContainsFunc(one.frames, func(call frame) bool { return call.isStudents }) {
+	if slices.ContainsFunc(one.frames, isStudentFrame) {
 		return 1
 	}
 	return 0
@@ -57,6 +69,10 @@ type frame struct {
 	isStudents bool
 }
 
+func isStudentFrame(call frame) bool {
+	return call.isStudents
+}
+
 var (
 	header = regexp.MustCompile(`^goroutine \d+ .*?\[([^\]]*)\]:$`)
 	access = regexp.MustCompile(`^(?:Previous )?(\w+(?: \w+)?) at 0x\w+ by .*:$`)
@@ -70,16 +86,19 @@ const creator = "created by "
 // submission are left out.
 func goroutines(lines []string) []goroutine {
 	all := []goroutine{}
-	function := ""
+	function, process, command := "", 0, ""
 	isTesters := regexp.MustCompile(testersFile).MatchString
 	for _, line := range lines {
-		if found := access.FindStringSubmatch(line); found != nil {
+		if heading, ok := strings.CutPrefix(line, processHeading); ok {
+			heading, command, _ = strings.Cut(heading, ": ")
+			process, _ = strconv.Atoi(heading)
+		} else if found := access.FindStringSubmatch(line); found != nil {
 			all = append(all, goroutine{state: strings.ToLower(found[1])})
 		} else if found := header.FindStringSubmatch(line); found != nil {
 			state, _, _ := strings.Cut(found[1], ",")
 			state, durable := strings.CutSuffix(state, " (durable)")
 			id, lock := strings.Fields(line)[1], readLockWait(found[1])
-			all = append(all, goroutine{id: id, state: state, durable: durable, lock: lock})
+			all = append(all, goroutine{id, process, command, state, durable, nil, lock})
 		} else if found := place.FindStringSubmatch(line); found != nil && len(all) > 0 {
 			file, ok := ofSubmission(found[1])
 			if ok && !strings.HasPrefix(function, creator) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -159,5 +160,55 @@ func TestLineThatCmpReportsIsQuotedFromTheExistingFiles(t *testing.T) {
 	quotes := differingLines([]string{"- expected differ: byte 7, line 2"}, folder)
 	if !reflect.DeepEqual(quotes, []string{`line 2 of expected: "b 2"`}) {
 		t.Errorf("%q", quotes)
+	}
+}
+
+func TestLockHolderIsFoundInTheProcessOfTheWaiter(t *testing.T) {
+	tested.Folders = map[string]string{"lab/raft": "", "lab/labrpc": "labrpc"}
+	read := newOutput(io.Discard)
+	const tick = "\ngoroutine 7 [chan receive]:\nlab/raft.tick()\n\tlab/raft/raft.go:1\n"
+	text := "fatal error: the grader ends this run\n" + strings.Repeat("\n", mostLines) +
+		"goroutines of process 1: ../main/raftd 0" + tick +
+		"goroutines of process 2: ../main/raftd 1" + tick +
+		`goroutines of process 10: ../main/raftd 2
+goroutine 7 [select]:
+lab/labrpc.Call()
+	lab/labrpc/labrpc.go:9
+lab/raft.send()
+	lab/raft/raft.go:3
+goroutine 8 [sync.Mutex.Lock, since 5, taken by 7 at lab/raft/raft.go:2]:
+lab/raft.Start()
+	lab/raft/raft.go:4
+`
+	if _, err := read.Write([]byte(text)); err != nil {
+		t.Fatal(err)
+	}
+	blocked := &failure{Kind: "deadlock", Details: waits(goroutines(read.crash))}
+	expected := []string{
+		"the goroutine in raft.send at raft.go:3 (select) holds the lock that it took at " +
+			"raft.go:2 in process 10",
+		"raft.Start at raft.go:4 (sync.Mutex.Lock) in process 10",
+		"2 × raft.tick at raft.go:1 (chan receive) in process 1, 2",
+		"raft.send at raft.go:3 (select) in process 10",
+		"process 10 is `../main/raftd 2`",
+	}
+	why := remains{printed: read}.explainLocks(blocked)
+	if !reflect.DeepEqual(why.Details, expected) {
+		t.Errorf("%q", why.Details)
+	}
+}
+
+func TestFinalReportWithStackTracesIsQuotedFromItsStart(t *testing.T) {
+	const stack = "lab/raft/raft.go:3 raft.tick\nlab/raft/raft.go:9 raft.Make\n\n"
+	earlier := "warning\n" + stack + strings.Repeat("lab/raft/raft.go:5: tick\n", lastLines)
+	report := earlier + "DEADLOCK\n" + strings.Repeat("goroutine 7:\n"+stack, 9)
+	for text, expected := range map[string]string{report: "DEADLOCK", report + "bye\n": "bye"} {
+		read := newOutput(io.Discard)
+		if _, err := read.Write([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		if read.end(); !slices.Contains(read.last, expected) {
+			t.Errorf("%q", read.last)
+		}
 	}
 }

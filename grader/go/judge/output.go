@@ -46,6 +46,8 @@ type output struct {
 	unknown string
 	// crash is what the runtime printed last, from the line that says why.
 	crash []string
+	// crashLines counts the lines of the process whose goroutines are being listed.
+	crashLines int
 	// firstCrash is the first of several, since each process of a run may have one.
 	firstCrash []string
 	crashes    int
@@ -164,7 +166,7 @@ var (
 const (
 	// longestLine has so many bytes; a longer one is cut into several.
 	longestLine = 1 << 16
-	// mostLines are kept of a crash. It lists all goroutines.
+	// mostLines are kept of each process in a crash, which lists all goroutines.
 	mostLines = 20_000
 	// lastLines are quoted where nothing else explains an end.
 	lastLines = 5
@@ -242,8 +244,10 @@ func (o *output) read(line string) {
 		o.logged = append(o.logged, strings.TrimSpace(line))
 	case strings.HasPrefix(line, "panic: "), strings.HasPrefix(line, "fatal error: "),
 		strings.HasPrefix(line, "SIGQUIT: "):
-		o.crash = []string{}
+		o.crash, o.crashLines = []string{}, 0
 		o.crashes++
+	case strings.HasPrefix(line, processHeading):
+		o.crashLines = 0
 	}
 	if option, ok := strings.CutPrefix(line, "flag provided but not defined: "); ok {
 		o.unknown = option
@@ -253,7 +257,7 @@ func (o *output) read(line string) {
 		// Where the run's folder is not mounted, tools name it by a path that the machine draws.
 		seen := strings.ReplaceAll(line, os.TempDir(), seenTemp)
 		_, _ = io.WriteString(o.hash, strings.ReplaceAll(seen, "/var/tmp", seenTemp)+"\n")
-	} else if len(o.crash) < mostLines {
+	} else if o.crashLines++; o.crashLines <= mostLines {
 		o.crash = append(o.crash, line)
 	}
 	if o.crashes == 1 {

@@ -16,6 +16,8 @@ const (
 	givenFile = 4
 	worldFile = 1022
 	pollFile  = 1023
+	// logFile is the standard error of the test's process, which the judge reads.
+	logFile = 1020
 
 	worldBytes = 32 << 10
 	worldMagic = 0x646c726f7762616c // "labworld"
@@ -106,6 +108,7 @@ func joinWorld() bool {
 		poller, _ := call(sysEpollCreate, 0, 0, 0, 0)
 		moveFile(poller, pollFile)
 		moveFile(givenFile, worldFile)
+		call(sysDup, 2, logFile, 0, 0)
 		if tape.wanted != nothing {
 			moveFile(givenPipe, pipeFile)
 		}
@@ -301,21 +304,52 @@ func awaitTurn() {
 		bell := atomic.Load(&self.bell)
 		if atomic.Load(&sim.holder) == self.index() {
 			faketime = sim.now
+			if sim.over != 0 && !isRoot() {
+				systemstack(listOwnGoroutines)
+			}
 			return
 		}
 		awaitRing(&self.bell, bell, -1)
 	}
 }
 
-// endRun ends the run before its test is over. The test's process prints where its goroutines are.
+// endRun ends the run before its test is over. Each process prints where its goroutines are.
 func endRun(why uint64) {
 	sim.over, sim.now = why, min(faketime, sim.limit)
 	for !isRoot() {
 		giveTurn(&sim.processes[0])
 		awaitTurn()
 	}
-	if why == allAsleep {
-		fatal("all goroutines are asleep - deadlock!")
+	systemstack(exitWithAllGoroutines)
+}
+
+// exitWithAllGoroutines prints the goroutines of the test's process in the form of a fatal error.
+// Then each living program gets one more turn, in which it prints its own goroutines.
+func exitWithAllGoroutines() {
+	reason, end := "the grader ends this run", sim.now
+	if sim.over == allAsleep {
+		reason = "all goroutines are asleep - deadlock!"
 	}
-	fatal("the grader ends this run")
+	print("fatal error: ", reason, "\n")
+	tracebackothers(getg())
+	for i := int32(1); i < sim.used; i++ {
+		if program := &sim.processes[i]; program.state == alive && program.hasRun {
+			giveTurn(program)
+			awaitTurn()
+		}
+	}
+	sim.now = end
+	exit(2)
+}
+
+// listOwnGoroutines prints the goroutines of a program, below a heading that the judge reads.
+func listOwnGoroutines() {
+	// The test may have discarded or redirected the program's standard error.
+	moveFile(logFile, 2)
+	print("\ngoroutines of process ", self.id-firstID, ":")
+	for _, argument := range argslice {
+		print(" ", argument)
+	}
+	print("\n")
+	tracebackothers(getg())
 }

@@ -62,3 +62,19 @@ fn busy_loop_in_a_server_process_is_reported_as_an_endless_loop() {
     }
     .assert_caught_in(LAB);
 }
+
+/// The deadlock is in a restarted server. The run reaches its time limit before the tester's call
+/// to that server times out.
+#[needs(go)]
+#[test]
+#[ignore = "slow"]
+fn mutex_locked_twice_in_a_server_process_is_reported_as_a_deadlock() {
+    Mistake {
+        changes: &[["board.go", "*view = ", "b.mu.Lock(); *view = "]],
+        test_args: "persist --time-limit 5",
+        kind: "deadlock",
+        message: "goroutines were blocked on a mutex for most of the run",
+        location: "board.go:86",
+    }
+    .assert_caught_in(LAB);
+}
