@@ -29,7 +29,7 @@ pub(crate) fn install_go(version: &str) -> Result<u8> {
     let folder = install::install(version, &Interrupt::listen()?)?;
     terminal::tell(
         "Go is installed in the folder below. `grader` uses a supported Go from PATH if there\nis \
-         one, and otherwise the oldest Go that this command has installed. To choose a Go\n\
+         one, and otherwise the newest Go that this command has installed. To choose a Go\n\
          yourself, set GRADER_GO to its folder.\n",
     );
     Screen::Stdout.print(&format!("{}\n", folder.display()))?;
