@@ -105,10 +105,10 @@ func TestObjectToWhichARaftDelegatesGetsNoHooks(t *testing.T) {
 func TestTesterGetsNoHooks(t *testing.T) {
 	handler := "\nfunc (c *checker) Check(args int, reply *int) {}"
 	_, hooks := raftHooks(t, sources{
-		"raft/a.go":      "import \"testing\"\ntype checker struct{ t *testing.T }" + handler,
-		"kv/a_test.go":   "type checker struct{}" + handler,
-		"tester/test.go": "import \"testing\"",
-		"tester/a.go":    network + "\ntype checker struct{}" + handler,
+		"raft/a.go":    "import \"testing\"\ntype checker struct{ t *testing.T }" + handler,
+		"kv/a_test.go": "type checker struct{}" + handler,
+		"kvtest/a.go":  "import \"testing\"\ntype checker struct{}" + handler,
+		"tester/a.go":  network + "\ntype checker struct{}" + handler,
 	})
 	expect(t, hooks, "[D0Copy S0Save]", "")
 }

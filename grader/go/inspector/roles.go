@@ -44,10 +44,11 @@ func (l *lab) findRoles() *roles {
 		storages: typeSet{}, testerPackages: map[string]bool{},
 	}
 	for _, source := range l.files {
-		// Go's convention for such a package is a name like `httptest` or `testutil`.
+		// Go's convention for such a package is a name like `testutil` or `httptest`.
 		name := source.Name.Name
-		hasTesterName := strings.HasPrefix(name, "test") || strings.HasSuffix(name, "test")
-		if hasTesterName && source.imports("testing") && source.folder() != l.GradedPackage {
+		isTester := strings.HasPrefix(name, "test") ||
+			strings.HasSuffix(name, "test") && source.imports("testing")
+		if isTester && source.folder() != l.GradedPackage {
 			r.testerPackages[source.folder()] = true
 		}
 	}

@@ -262,7 +262,7 @@ fn exploration_points_can_be_withheld_if_raft_rpcs_are_unrecognized() {
     let dir = dir_with_go_course();
     for file in fs::read_dir(dir.path("lab/raft")).expect("listed") {
         let path = file.expect("listed").path();
-        fs::write(&path, read(&path).replace("RequestVote", "RequestBallot")).expect("written");
+        fs::write(&path, read(&path).replace("RequestVote", "Canvass")).expect("written");
     }
     dir.write("grader.toml", "[points]\nunobserved = 'withhold'\nsuites.explore = 5\n");
     run_for_output(
