@@ -146,10 +146,11 @@ func (r *roles) constructorHook(f *function, onEntry []string) hook {
 		found.name += " " + cmp.Or(parameter.Name(), "_")
 	}
 	created := r.createdTypes(f)
+	// A Raft's constructor may call another function to create the object. A service's constructor
+	// may have the same parameters.
+	makesRaft := f.isRaftConstructor() && r.classes[r.returnedType(f)] != server
 	for name, role := range r.classes {
-		// A Raft's constructor may call another function to create the object.
-		isDelegated := role == raft && f.isRaftConstructor()
-		if name.Pkg() == f.Pkg() && (created[name] || isDelegated) {
+		if name.Pkg() == f.Pkg() && (created[name] || makesRaft && role == raft) {
 			found.kind, found.class = ofConstructor, max(role, found.class)
 		}
 	}

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use confine::walk;
 
 use super::{LabReader, MAX_BYTES, MAX_FILES};
@@ -78,7 +78,9 @@ impl LabReader<'_> {
         for entry in entries
             .filter(|entry| is_source(&entry.path) && is_test(&entry.path) && !entry.kind.is_dir())
         {
-            files::text(&entry.path, MAX_BYTES as u64, Links::Refused)?;
+            files::text(&entry.path, MAX_BYTES as u64, Links::Refused).with_context(|| {
+                format!("cannot read the test file `{}`", entry.relative.display())
+            })?;
         }
         Ok(())
     }
