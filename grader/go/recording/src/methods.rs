@@ -66,7 +66,7 @@ pub(crate) fn classify_methods<'a>(facts: &'a Observations<'a>) -> Methods<'a> {
     for (name, usage) in &mut methods {
         usage.kind = match rounds.iter().position(|round| round == name) {
             Some(round) if round + 1 < rounds.len() => Some(PRE_VOTE),
-            Some(1..) => Some(REQUEST_VOTE),
+            Some(round) if round > 0 || usage.kind.is_none() => Some(REQUEST_VOTE),
             // If several method names suggest a vote, only the method that elected the first leader
             // is the real vote.
             None if usage.kind == Some(REQUEST_VOTE) && votes > 1 => None,
@@ -78,7 +78,8 @@ pub(crate) fn classify_methods<'a>(facts: &'a Observations<'a>) -> Methods<'a> {
 
 /// Returns the RPC methods that the first leader called to get elected, in the order of their first
 /// call. A method counts if its name suggests a vote, or if its request has the same fields as the
-/// previous method in the list.
+/// previous method in the list. If no name suggests a vote, and the leader has called only one
+/// method, that method counts.
 fn election_rounds<'a>(facts: &'a Observations<'a>, methods: &Methods<'a>) -> Vec<&'a str> {
     let usage_of = |call: &SampledRpc<'_>| methods.get(call.method);
     let first_append = facts
@@ -93,13 +94,18 @@ fn election_rounds<'a>(facts: &'a Observations<'a>, methods: &Methods<'a>) -> Ve
     let Some((raft, elected_at)) = leader else { return Vec::new() };
     let paths = |call: &'a SampledRpc<'a>| call.request.0.iter().map(|field| &field.path);
     let mut rounds = Vec::<&SampledRpc<'_>>::new();
-    for call in facts.calls.iter().filter(|call| call.raft == raft && call.sent_at < elected_at) {
+    let calls = facts.calls.iter().filter(|call| call.raft == raft && call.sent_at < elected_at);
+    let has_named_vote = methods.values().any(MethodUsage::requests_votes);
+    for call in calls.clone() {
+        let is_only_method =
+            || !has_named_vote && calls.clone().all(|other| other.method == call.method);
         let has_same_fields = rounds.last().is_some_and(|last| paths(last).eq(paths(call)));
         let is_answered = call.reply.as_ref().is_some_and(|reply| !reply.0.is_empty());
         let is_new = rounds.iter().all(|round| round.method != call.method);
         if is_new
             && is_answered
-            && usage_of(call).is_some_and(|usage| usage.requests_votes() || has_same_fields)
+            && usage_of(call)
+                .is_some_and(|usage| usage.requests_votes() || has_same_fields || is_only_method())
         {
             rounds.push(call);
         }

@@ -260,9 +260,13 @@ fn run_rejects_a_scenario_name_that_would_shadow_a_test_suite() {
 #[ignore = "slow"]
 fn exploration_points_can_be_withheld_if_raft_rpcs_are_unrecognized() {
     let dir = dir_with_go_course();
-    for file in fs::read_dir(dir.path("lab/raft")).expect("listed") {
-        let path = file.expect("listed").path();
-        fs::write(&path, read(&path).replace("RequestVote", "Canvass")).expect("written");
+    // A method that returns a `bool` does not count as an RPC handler.
+    for file in ["election.go", "replication.go", "snapshot.go"] {
+        let path = dir.path("lab/raft").join(file);
+        let text = read(&path);
+        let (before, handler) = text.split_once("Reply) {").expect("a handler");
+        let handler = handler.replacen("\n}\n", "\nreturn\n}\n", 1);
+        fs::write(&path, format!("{before}Reply) (ok bool) {{{handler}")).expect("written");
     }
     dir.write("grader.toml", "[points]\nunobserved = 'withhold'\nsuites.explore = 5\n");
     run_for_output(

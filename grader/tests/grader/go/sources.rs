@@ -56,7 +56,8 @@ fn checkers_follow_a_raft_with_embedded_structs_and_other_names() {
     edit_raft_file(&dir, "log.go", &[["saved.Term", "saved.Log[len(saved.Log)-1].Term"]]);
     for file in ["election.go", "log.go", "raft.go", "replication.go", "snapshot.go"] {
         let path = dir.path("lab/raft").join(file);
-        let text = read(&path).replace("(rf *Raft)", "(rf *node)").replace("RequestVote", "Elect");
+        let text =
+            read(&path).replace("(rf *Raft)", "(rf *node)").replace("RequestVote", "Canvass");
         std::fs::remove_file(path).expect("removed");
         dir.write(&format!("lab/raft/latest{file}"), &text);
     }

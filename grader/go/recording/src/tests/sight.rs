@@ -425,19 +425,22 @@ fn reason_says_why_no_cluster_was_formed() {
 }
 
 #[test]
-fn vote_method_with_another_name_is_either_checked_or_reported_as_unreadable() {
-    for method in ["Elect", "Canvass"] {
+fn vote_method_with_another_name_is_checked_unless_another_method_could_be_the_vote() {
+    for (method, greets) in [("Elect", true), ("Canvass", false), ("Canvass", true)] {
         let mut tape = cluster_tape();
+        if greets {
+            tape.call((100, 110), "Greet", json!({"From": 0}), json!({"Seen": true}));
+        }
         let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
         let yes = json!({"Term": 1, "Granted": true});
         tape.call((100, 110), method, ballot.clone(), yes.clone());
         tape.call((100, 110), "Replicate", heartbeat(1), json!({"Term": 1, "Success": true}));
         assert_eq!(tape.violation_message(), None);
         tape.call((120, 110), method, ballot, yes);
-        if method == "Elect" {
-            tape.assert_violation("(one vote a term)");
+        if method == "Canvass" && greets {
+            assert!(tape.unobserved_reasons()[0].contains("may be sending votes in Raft."));
         } else {
-            assert!(tape.unobserved_reasons()[0].contains("may be sending votes in Raft.Canvass"));
+            tape.assert_violation("(one vote a term)");
         }
     }
 }
