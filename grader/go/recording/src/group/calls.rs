@@ -20,8 +20,8 @@ use crate::values::{Command, parse_json, request_hash, strip_service};
 
 const UNKNOWN_PEER: &str = "a server sent a request, but not with a method of one of the peers \
     that its constructor received, so `grader` does not know the receiver";
-const UNKNOWN_SENDER: &str =
-    "a server received a request that differs from all requests that its peers were seen to send";
+const UNKNOWN_SENDER: &str = "a server received a request that differs from all requests that its \
+    peers were seen to send. If a request contains a slice of the log, copy that slice";
 const NO_RECORDED_CALLS: &str = "a server received a request, but `grader` saw no server send a \
     request. If the servers send requests with a method that `grader` does not recognize, add \
     that method to `calls` in [go] of grader.toml";
