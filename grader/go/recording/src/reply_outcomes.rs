@@ -54,9 +54,11 @@ pub(crate) fn choose_outcome_field(
     let chosen = match (&by_name, unique_best) {
         // If the field that was chosen by its name contradicts the evidence, prefer another boolean
         // field that fits the evidence perfectly. In some Rafts `Success` only means that the term
-        // was valid, and a field such as `Conflict` gives the real result.
+        // was valid, and a field such as `Conflict` gives the real result. The evidence about
+        // votes is too weak for this, because the last reply before a victory may be a refusal.
         (Some(by_name), Some(other))
-            if has_refusals
+            if part == Part::Success
+                && has_refusals
                 && other.path != by_name.path
                 && other.evidence.disagree == 0
                 && by_name.evidence.disagree > 0

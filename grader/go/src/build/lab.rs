@@ -270,7 +270,7 @@ impl Lab {
         file_list_note(
             &excluded,
             "these test files are skipped because of their build constraints, as they are by `go \
-             test`",
+             test` with `CGO_ENABLED=0`",
         )
     }
 

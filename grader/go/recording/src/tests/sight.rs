@@ -446,6 +446,22 @@ fn vote_method_with_another_name_is_checked_unless_another_method_could_be_the_v
 }
 
 #[test]
+fn refusal_just_before_a_victory_does_not_make_another_flag_the_vote() {
+    let mut tape = cluster_tape();
+    let ballot = |term: u64| json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": 0});
+    let reply =
+        |term: u64, vote: bool, stale: bool| json!({"Term": term, "Vote": vote, "Old": stale});
+    tape.call((100, 110), "RequestVote", ballot(2), reply(2, true, false));
+    tape.call((100, 120), "RequestVote", ballot(2), reply(2, false, false));
+    tape.call((100, 110), "AppendEntries", heartbeat(2), json!({"Term": 2, "Success": true}));
+    tape.call((110, 120), "RequestVote", ballot(3), reply(3, false, false));
+    tape.call((100, 120), "RequestVote", ballot(3), reply(3, false, false));
+    tape.call((120, 100), "RequestVote", ballot(4), reply(4, false, false));
+    tape.call((110, 100), "RequestVote", ballot(3), reply(4, false, true));
+    assert_eq!(tape.violation_message(), None);
+}
+
+#[test]
 fn checker_supports_index_minus_one_for_an_empty_log_or_a_rejection() {
     let mut tape = cluster_tape();
     tape.vote((100, 110), -1);

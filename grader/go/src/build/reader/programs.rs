@@ -205,10 +205,11 @@ impl LabReader<'_> {
                 if submitted_text.as_ref().is_some_and(|text| text.lines().ne(file.text.lines())) {
                     self.replaced_files.insert(source.display().to_string());
                 }
-                // Remove the `ignore` constraint, because `go build` disregards build constraints
-                // for a file that is specified by name.
-                file.text = file.text.replacen("//go:build ignore", "//", 1);
-                file.text = file.text.replacen("// +build ignore", "//", 1);
+                // Disable the build constraints, because `go build` disregards them for a file
+                // that is specified by name. Stored hashes depend on the removal of `ignore`.
+                for prefix in ["//go:build ignore", "//go:build", "// +build ignore", "// +build"] {
+                    file.text = file.text.replacen(prefix, "//", 1);
+                }
             }
         }
         self.add_package(folder, &package, files)?;
