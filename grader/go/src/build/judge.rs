@@ -78,6 +78,11 @@ const INSPECTOR_SOURCES: &[(&str, &str)] = &[
     ("tests.go", go_source!("inspector/tests.go")),
 ];
 
+/// The `go` flags for the inspector. Without inlining, Go's parser and type checker compile a third
+/// faster, and run as fast on a lab.
+const INSPECTOR_FLAGS: [&str; 3] =
+    ["-gcflags=go/...=-dwarf=false -l", "-gcflags=-dwarf=false -l", "-ldflags=-w"];
+
 /// Source of the judge's `main` package. The judge's second argument is a JSON description of the
 /// lab.
 const MAIN_SOURCE: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc \
@@ -189,8 +194,9 @@ impl GoBuilder<'_> {
             )?;
         }
         build(output().into(), "./judge").map_err(add_remedy)?;
-        let inspector = vec!["-o".into(), folder.join(INSPECTOR).into(), "-ldflags=-w".into()];
-        build(inspector, "./inspector").map_err(add_remedy)?;
+        let mut options = vec!["-o".into(), folder.join(INSPECTOR).into()];
+        options.extend(INSPECTOR_FLAGS.map(OsString::from));
+        build(options, "./inspector").map_err(add_remedy)?;
         Ok(stage)
     }
 
