@@ -49,15 +49,6 @@ pub(crate) fn classify_methods<'a>(facts: &'a Observations<'a>) -> Methods<'a> {
             methods.entry(call.method).or_insert_with(new_usage).calls.push(call);
         }
     }
-    if methods.values().all(|usage| usage.kind != Some(INSTALL_SNAPSHOT)) {
-        let is_index = |field: &Field<'_>| field.path.contains("lastincludedindex");
-        let is_list = |field: &Field<'_>| matches!(field.value, Value::List(_));
-        for usage in methods.values_mut().filter(|usage| usage.kind.is_none()) {
-            let fields = || usage.calls.iter().flat_map(|call| &call.request.0);
-            let is_snapshot = fields().any(is_index) && !fields().any(is_list);
-            usage.kind = is_snapshot.then_some(INSTALL_SNAPSHOT);
-        }
-    }
     if methods.values().all(|usage| usage.kind != Some(APPEND_ENTRIES)) {
         // Look for a list of structs, which may be a log. A byte slice does not match, because it
         // is recorded as a single string.

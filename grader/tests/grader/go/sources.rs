@@ -58,7 +58,6 @@ fn checkers_follow_a_raft_with_embedded_structs_and_other_names() {
         let path = dir.path("lab/raft").join(file);
         let text =
             read(&path).replace("(rf *Raft)", "(rf *node)").replace("RequestVote", "Canvass");
-        let text = text.replace("InstallSnapshot", "CatchUp");
         std::fs::remove_file(path).expect("removed");
         dir.write(&format!("lab/raft/latest{file}"), &text);
     }
