@@ -308,6 +308,10 @@ impl Checkers {
                 .index(commit)
                 .terms([term]));
         }
+        // A deposed leader may announce a commit that it has learned from a later leader.
+        if self.commits.term_at(commit) > Some(term) {
+            return Ok(());
+        }
         self.commits.mark_committed(commit, term);
         if self.leaders.last_key_value().is_none_or(|(latest_term, _)| *latest_term <= term) {
             return Ok(());

@@ -123,6 +123,17 @@ fn late_request_from_an_old_leader_does_not_replace_a_committed_entry() {
 }
 
 #[test]
+fn commit_index_that_a_deposed_leader_repeats_does_not_accuse_a_later_leader() {
+    let mut cluster = Cluster::new();
+    for (leader, voter, term) in [(0, 1, 1), (1, 2, 2), (2, 1, 3)] {
+        cluster.elect(leader, voter, term, EMPTY_LOG).unwrap();
+    }
+    cluster.deliver(0, &append_request(3, 2, EMPTY_LOG, &[3], 0), true).unwrap();
+    cluster.0.servers[0].known_commit = 1;
+    cluster.0.check_commit_claim(0, &append_request(1, 0, EMPTY_LOG, &[], 1)).unwrap();
+}
+
+#[test]
 fn checker_rejects_a_follower_that_applies_before_learning_of_the_commit() {
     let mut cluster = replicated_cluster_of_size(5);
     cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[], 2)).unwrap();
