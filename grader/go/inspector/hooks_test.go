@@ -129,6 +129,14 @@ func (s *Store) Get(key string) string { return ask[string](nil) }`})
 	expect(t, result.HasKeyValueClient, "true", "")
 }
 
+func TestClientIsRecognizedByACallMethodWithOtherParameters(t *testing.T) {
+	_, hooks := raftHooks(t, sources{"raft/a.go": `type Net struct{}
+type Store struct{ net Net }
+func (Net) Call(to int, message any) {}
+func (s *Store) Put(key string) { s.net.Call(0, key) }`})
+	expect(t, hooks, "[X0Put]", "")
+}
+
 func TestHookRecordsTheRequestTheReplyAndTheResults(t *testing.T) {
 	for code, want := range map[string]string{
 		"(to, m string, a, r any) {}":        `{("ask", nil, m, a).Leave(r);}`,
