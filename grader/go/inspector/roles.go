@@ -163,8 +163,7 @@ func (r *roles) sendsRPCs(f *function, visited map[*function]bool) bool {
 		helper := r.declared[callee]
 		isHelper := helper != nil && helper.syntax.Recv == nil && !visited[helper]
 		// A lab's own network may have a Call method with other parameters.
-		name := callee.Name()
-		isNamed := name == "Call" || name == "call" || slices.Contains(r.Calls, name)
+		isNamed := callee.Name() == "Call" || slices.Contains(r.Calls, callee.Name())
 		if isNamed || takesRequest(slices.Collect(callee.Signature().Params().Variables())) ||
 			isHelper && r.sendsRPCs(helper, visited) {
 			return true
