@@ -283,7 +283,8 @@ impl Group {
     /// Converts `violation` to a failure that uses the submission's names for its RPCs. `method` is
     /// the method of the request or reply that revealed the violation.
     fn failure(&self, violation: &Violation, method: Option<&str>) -> Failure {
-        let (failure, names) = (self.checkers.failure(violation), &self.method_names);
+        let failure = self.checkers.failure(violation);
+        let names = &self.method_names;
         Failure {
             message: names.substitute(&failure.message, method),
             details: failure.details.iter().map(|line| names.substitute(line, None)).collect(),

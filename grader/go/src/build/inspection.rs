@@ -48,7 +48,7 @@ pub(super) struct Request<'a> {
     pub(super) for_scenarios: bool,
 }
 
-/// What the inspector has found in the requested files.
+/// The inspector's results: the tests, the recognized features and the edits for each file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Inspection {

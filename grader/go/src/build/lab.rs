@@ -100,7 +100,7 @@ pub(super) struct Lab {
     pub(super) programs: Vec<Executable>,
     /// The tests that were generated from test scripts. Empty if the lab has ordinary Go tests.
     pub(super) script_tests: Vec<ScriptTest>,
-    /// What the inspector has found in `files`. It is empty until the lab is inspected.
+    /// The inspector's results for `files`. The results are empty until the lab is inspected.
     pub(super) inspection: Inspection,
     /// Whether the lab's tests may start subprocesses.
     pub(super) starts_programs: bool,

@@ -30,7 +30,9 @@ impl Checkers {
     /// shares its memory with the log of a leader that is deposed before the request is sent.
     pub fn explain_changed_entries(&self, request: &Request<'_>) -> Option<Violation> {
         let Request::Append(append) = request else { return None };
-        let (server, term, tree) = (append.leader, append.term, &self.entry_tree);
+        let server = append.leader;
+        let term = append.term;
+        let tree = &self.entry_tree;
         let log_end = self.leaders.get(&term).filter(|leader| leader.server == server)?.log.end;
         let entry = (append.prev.index + 1..)
             .zip(&append.entries)
